@@ -51,6 +51,11 @@ type Summary struct {
 	LeaderEpoch     int32            `json:"leaderEpoch"` // -1 if it is unknown
 	Nodes           []nodestate.Node `json:"nodes"`       // sorted by ID
 
+	// SilentListeners are those on which no broker accepts connections from this machine. If there are
+	// any, the verdict covers only Listeners.
+	SilentListeners []string `json:"silentListeners,omitempty"`
+	Listeners       []string `json:"answeringListeners,omitempty"`
+
 	// Partitions is nil if the cluster metadata is unknown.
 	*Partitions
 
@@ -119,6 +124,26 @@ func Summarize(clusters []*facts.Cluster) *Summary {
 	return s
 }
 
+// Conclusion is like [verdict.Assessment.Conclusion], but limits a good verdict to the listeners that
+// have answered. kraftctl cannot know which of the listeners clients use, or what they can reach.
+func (s *Summary) Conclusion() string {
+	conclusion := s.Assessment.Conclusion()
+	if s.Verdict != verdict.Healthy || len(s.SilentListeners) == 0 {
+		return conclusion
+	}
+	if len(s.Listeners) > 0 {
+		conclusion += " on " + nameListeners(s.Listeners)
+	}
+	return conclusion + ", but no broker is reachable from here on " + nameListeners(s.SilentListeners)
+}
+
+func nameListeners(names []string) string {
+	if len(names) == 1 {
+		return "listener " + names[0]
+	}
+	return "listeners " + text.And(names)
+}
+
 // decide sets the verdict and its reasons.
 func (s *Summary) decide(required []verdict.Type, observed []verdict.Condition, otherGaps ...verdict.Gap) {
 	s.Assessment = verdict.Decide(required, observed, otherGaps...)
@@ -137,7 +162,9 @@ func unusableInputs(clusters []*facts.Cluster, hasState bool) []verdict.Gap {
 	var gaps []verdict.Gap
 	for _, cluster := range clusters {
 		for _, input := range cluster.UnusableInputs {
-			gaps = append(gaps, verdict.GapFor(input.Name, input.Reason))
+			if input.Skipped().IsFailure {
+				gaps = append(gaps, verdict.GapFor(input.Name, input.Reason))
+			}
 		}
 
 		// A disk without records takes nothing away from the state that another input has provided.
@@ -228,6 +255,10 @@ func (s *Summary) addStored(cluster *facts.Cluster) {
 func (s *Summary) addNodes(table nodestate.Table) {
 	s.Nodes = table.Nodes
 	s.NeedsSecondLook = table.IsInTransition && s.Directory == ""
+	for _, listener := range table.SilentListeners {
+		s.SilentListeners = append(s.SilentListeners, listener.Name)
+		s.Listeners = table.AnsweringListeners
+	}
 
 	var unused []int32
 	for _, node := range table.Nodes {

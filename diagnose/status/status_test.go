@@ -389,3 +389,33 @@ func TestVerdictIsUnknownBeforeMigration(t *testing.T) {
 		}
 	}
 }
+
+func TestVerdictNamesTheListenersThatItCovers(t *testing.T) {
+	const limited = "the cluster is healthy on listener INTERNAL, " +
+		"but no broker is reachable from here on listener CLIENT"
+	tests := []struct {
+		name   string
+		client facts.AdvertisedHost
+		want   string
+	}{
+		{"accepts", facts.AdvertisedHost{AcceptsConnections: true}, "the cluster is healthy"},
+		{"refuses", facts.AdvertisedHost{Resolves: facts.Observe(true), Unreachable: "connection refused"}, limited},
+		{"does not resolve", facts.AdvertisedHost{Resolves: facts.Observe(false)}, limited},
+	}
+	for _, test := range tests {
+		summary := summarize(func(f fixture) {
+			for id, host := range map[int32]string{3: "c", 4: "d"} {
+				client := test.client
+				client.NodeID = id
+				client.Listener = "CLIENT"
+				client.Host = "public-" + host
+				f.AdvertisedHosts = append(f.AdvertisedHosts, &client, &facts.AdvertisedHost{
+					NodeID: id, Listener: "INTERNAL", Host: host, Port: 9092, AcceptsConnections: true,
+				})
+			}
+		})
+		if got := summary.Conclusion(); got != test.want {
+			t.Errorf("the client listener %s: got %q, want %q", test.name, got, test.want)
+		}
+	}
+}

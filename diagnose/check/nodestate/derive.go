@@ -58,6 +58,7 @@ func (f inputs) table() Table {
 	table.NoContact = f.noContact(table.Nodes)
 	if len(f.answeringBrokers()) > 0 {
 		table.SilentListeners = f.silentListeners()
+		table.AnsweringListeners = f.answeringListeners()
 	}
 	table.IsInTransition = slices.ContainsFunc(table.Nodes, f.isInTransition)
 	f.markUnusedBrokers(table.Nodes)

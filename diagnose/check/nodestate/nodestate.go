@@ -127,6 +127,8 @@ type Table struct {
 	// SilentListeners are the listeners on which no broker accepts connections from this machine,
 	// although the brokers answer on another listener. They may be meant for another network.
 	SilentListeners []SilentListener
+	// AnsweringListeners are the sorted names of the listeners on which the brokers have answered.
+	AnsweringListeners []string
 
 	// IsInTransition is true if the state of a broker may be different after [facts.SettlingTime].
 	// For example, a broker that has just crashed is unreachable before it is down.

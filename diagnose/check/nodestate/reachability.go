@@ -130,12 +130,43 @@ func (f inputs) silentListeners() []SilentListener {
 	listenerOf := func(h *facts.AdvertisedHost) string { return h.Listener }
 	accepts := func(h *facts.AdvertisedHost) bool { return h.AcceptsConnections }
 	for _, hosts := range sliceutil.GroupBy(f.AdvertisedHosts, listenerOf) {
-		failed, hasFailed := sliceutil.Find(hosts, func(h *facts.AdvertisedHost) bool { return h.Unreachable != "" })
-		if hasFailed && !slices.ContainsFunc(hosts, accepts) {
-			silent = append(silent, SilentListener{Name: failed.Listener, Error: failed.Unreachable})
+		if slices.ContainsFunc(hosts, accepts) {
+			continue
+		}
+		for _, host := range hosts {
+			if failure := failureOf(host); failure != "" {
+				silent = append(silent, SilentListener{Name: host.Listener, Error: failure})
+				break
+			}
 		}
 	}
 	return silent
+}
+
+// failureOf returns why this machine cannot connect to an address, or "" if nothing shows that.
+func failureOf(host *facts.AdvertisedHost) string {
+	if host.Resolves.Known() && !host.Resolves.Value {
+		return "cannot resolve the host name " + host.Host
+	}
+	return host.Unreachable
+}
+
+// answeringListeners returns [Table.AnsweringListeners].
+func (f inputs) answeringListeners() []string {
+	var queried, accepting []string
+	for _, host := range f.AdvertisedHosts {
+		if contact := f.Contact(host.NodeID); contact.HasAnswered() && contact.Address == host.Address() {
+			queried = append(queried, host.Listener)
+		}
+		if host.AcceptsConnections {
+			accepting = append(accepting, host.Listener)
+		}
+	}
+	if len(queried) == 0 {
+		queried = accepting // a local broker is queried where it listens, and not where it is advertised
+	}
+	slices.Sort(queried)
+	return slices.Compact(queried)
 }
 
 // noContact returns [Table.NoContact].

@@ -55,7 +55,8 @@ A cluster is healthy if these four conditions hold:
 It is unhealthy without a quorum, with a partition that is offline or below min.insync.replicas, or if
 no consumer group can work. After any other failed condition, as in a routine restart, it is degraded.
 The verdict is "unknown" if no problem was seen, but a request failed or a broker does not answer at
-its advertised address.
+its advertised address. If no broker is reachable on one of the listeners, the last line names that
+listener and those that the verdict covers.
 
 If kraftctl cannot read the metadata log, it uses the metadata of the broker that you pass. That
 requires the Describe permission on the cluster and on all topics. The verdict is "unknown" if no
