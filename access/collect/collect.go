@@ -448,6 +448,8 @@ func unusableReason(input source.Unusable) facts.Reason {
 	switch input.Problem {
 	case source.Unavailable:
 		return facts.ReasonOf(facts.NotAvailable, input.Err)
+	case source.PartOfWorkload:
+		return facts.ReasonOf(facts.NotProvided, input.Err)
 	case source.CannotConnect:
 		return online.QueryErrorReason(input.Err)
 	default:

@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/filekind"
 	"github.com/kraftctl/kraftctl/validate/find"
 )
 
@@ -24,7 +25,8 @@ import (
 // to, and because it groups the nodes into clusters.
 func (c *collector) runLinter(dynamicByFile map[string][]config.Property) facts.Fact[*validate.Report] {
 	input := c.linterInput()
-	if !c.needs.Kinds.Has(facts.KindLint) || len(input.Sources) == 0 {
+	isEmpty := len(input.Sources) == 0 && !slices.ContainsFunc(input.NotChecked, isUnreadConfig)
+	if !c.needs.Kinds.Has(facts.KindLint) || isEmpty {
 		return facts.Fact[*validate.Report]{}
 	}
 
@@ -62,6 +64,12 @@ func (c *collector) runLinter(dynamicByFile map[string][]config.Property) facts.
 		report.NotChecked = slices.Concat(report.NotChecked, input.NotChecked, unknownRules(c.needs.LintSettings))
 		return report, nil
 	})
+}
+
+// isUnreadConfig reports whether a node's settings were skipped because a file, such as an env_file,
+// could not be read.
+func isUnreadConfig(skipped finding.Skipped) bool {
+	return skipped.IsFailure || skipped.Kind == filekind.Unreadable.Noun
 }
 
 // unknownRules lists the rules in the settings that do not exist, so that their entries have no effect.
@@ -172,6 +180,7 @@ func distributeLint(lint facts.Fact[*validate.Report], clusters []*facts.Cluster
 		}
 	}
 	for _, skipped := range lint.Value.NotChecked {
+		skipped.IsFailure = isUnreadConfig(skipped)
 		result := lintOf(skipped.File)
 		result.NotChecked = append(result.NotChecked, skipped)
 	}

@@ -206,8 +206,10 @@ func (b *setBuilder) addHost(address string) {
 				pod.HasEmptyVolume = true
 			}
 		}
-	default:
+	case slices.Contains(b.args.Names, address):
 		b.addUnusable(address, Unavailable, err)
+	default:
+		b.addUnusable(address, PartOfWorkload, err)
 	}
 }
 

@@ -79,7 +79,7 @@ func (b *setBuilder) addWorkload(ctx context.Context, workload *kube.Workload) {
 	b.addUnreadClaims(workload)
 
 	if manifestsErr != nil {
-		b.addUnusable("the configuration of "+workload.Address.String(), Unavailable, manifestsErr)
+		b.addUnusable("the configuration of "+workload.Address.String(), PartOfWorkload, manifestsErr)
 		return
 	}
 	b.addManifests(manifests)
@@ -88,10 +88,11 @@ func (b *setBuilder) addWorkload(ctx context.Context, workload *kube.Workload) {
 // addUnreadClaims records the claims of a workload that will not be read as the volume of a member.
 func (b *setBuilder) addUnreadClaims(workload *kube.Workload) {
 	if workload.ClaimsErr != nil {
-		b.addUnusable("the claims of "+workload.Address.String(), Unavailable, workload.ClaimsErr)
+		b.addUnusable("the claims of "+workload.Address.String(), PartOfWorkload, workload.ClaimsErr)
 	}
 	for _, name := range workload.LeftoverClaims() {
-		b.addUnusable("claim "+name, Unavailable, errors.New("no current node of the Strimzi cluster uses the claim"))
+		b.addUnusable("claim "+name, PartOfWorkload,
+			errors.New("no current node of the Strimzi cluster uses the claim"))
 	}
 }
 

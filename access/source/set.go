@@ -147,7 +147,8 @@ type Problem int
 
 // The reasons why an input is unusable.
 const (
-	Unreadable    Problem = iota // a file on this machine cannot be read, or has the wrong content
-	Unavailable                  // a directory, another machine or Kubernetes did not provide the data
-	CannotConnect                // the address or the client settings do not permit a connection
+	Unreadable     Problem = iota // a file on this machine cannot be read, or has the wrong content
+	Unavailable                   // a directory, another machine or Kubernetes did not provide the data
+	CannotConnect                 // the address or the client settings do not permit a connection
+	PartOfWorkload                // Kubernetes did not provide a part of a workload, which the user has not named
 )

@@ -160,9 +160,7 @@ func (d *Diagnosis) add(cluster *facts.Cluster, report *check.Report) {
 
 	notChecked := slices.Clone(report.NotChecked)
 	for _, input := range cluster.UnusableInputs {
-		skipped := input.Reason.Skipped(input.Name)
-		skipped.IsInput = true
-		notChecked = append(notChecked, skipped)
+		notChecked = append(notChecked, input.Skipped())
 	}
 	for _, skipped := range notChecked {
 		skipped.Because = oneLine(skipped.Because)

@@ -52,6 +52,7 @@ var checks = check.List{
 	disks.OfflineReplicasCheck,
 	settings.ReportedSettingsCheck,
 	settings.RunningConfigCheck,
+	settings.RemoteMinISRCheck,
 	settings.RunningDynamicConfigsCheck,
 	configuration.KeptTopicConfigsCheck,
 	disks.ReportedLogDirsCheck,

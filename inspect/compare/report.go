@@ -268,7 +268,7 @@ func classify(c, ref *copies.Copy, agreement copies.Agreement) Relation {
 		return Damaged
 	case agreement.Diverged:
 		return Diverged
-	case c.Damage != nil && c.End < ref.End:
+	case c.Damage != nil && c.End < ref.End && !lacksOnlyOldSegments(c):
 		// The copy agrees with the reference, but may be shorter only because of the damage.
 		return Damaged
 	case !agreement.Overlap && agreement.Until < c.End:
@@ -279,4 +279,16 @@ func classify(c, ref *copies.Copy, agreement copies.Agreement) Relation {
 	default:
 		return Same
 	}
+}
+
+// lacksOnlyOldSegments reports whether the damage of c is a gap that its snapshot covers. A copy has such
+// gaps if Kafka deleted old segments while they were being copied.
+func lacksOnlyOldSegments(c *copies.Copy) bool {
+	if c.Damage.Kind != metalog.Gap || c.Damage.LastOffset >= c.Start {
+		return false
+	}
+	if c.Loss != nil {
+		return false // a start would discard later records
+	}
+	return c.IsComplete()
 }

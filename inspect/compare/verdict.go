@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -97,13 +98,30 @@ func (r *Report) explainVerdict(all []*copies.Copy, a *copies.Assessment) []stri
 		paragraphs = append(paragraphs, describeDivergences(all, r.Copies, a.Best())...)
 	}
 
-	running := runningNodes(all)
-	if len(running) > 0 {
+	if running := runningNodes(all); len(running) > 0 {
 		paragraphs = append(paragraphs, fmt.Sprintf("Kafka was running on %s. The metadata logs were "+
 			"therefore captured at different points in time, and may have more records by now.",
 			text.Nodes("node", running)))
+	} else if a.Conflict == nil && mayHaveEarlierCopy(a) {
+		paragraphs = append(paragraphs, "A log that was copied while Kafka was running can also look truncated, "+
+			"rolled back or behind an observer's. If these are such copies, compare the nodes' present directories.")
 	}
 	return paragraphs
+}
+
+// mayHaveEarlierCopy reports whether a log lacks records in a way that the moment of a copy can explain.
+func mayHaveEarlierCopy(a *copies.Assessment) bool {
+	isExplainable := func(f finding.Finding) bool {
+		return f.Rule == copies.Truncated.Slug || f.Rule == copies.Outdated.Slug
+	}
+	for _, c := range a.Ranked {
+		if slices.ContainsFunc(c.Findings, isExplainable) {
+			return true
+		}
+	}
+	isVoter := func(c *copies.Copy) bool { return slices.Contains(a.Voters, c.NodeID) }
+	bestVoter, found := sliceutil.Find(a.Ranked, isVoter)
+	return found && bestVoter.End > 0 && bestVoter.End < a.Best().End
 }
 
 // mayBeStarted reports whether to explain what a start of the voters would do. That is

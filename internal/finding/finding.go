@@ -217,8 +217,8 @@ type Skipped struct {
 	// IsInput is true if the item is an argument of the command that could not be read.
 	IsInput bool `json:"-"`
 
-	// IsFailure is true if a request or a read has failed, for example by a timeout. The item may
-	// hide any fault, and another attempt may succeed. It is false if access was denied.
+	// IsFailure is true if the item may hide any fault, and so rules out a good verdict: a request or a
+	// read has failed, or the arguments lack the evidence. It is false if Kafka denied a request.
 	IsFailure bool `json:"-"`
 
 	// NeedsMoreTime is true if the remedy is a longer --timeout.

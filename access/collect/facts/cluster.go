@@ -78,8 +78,8 @@ type Premises struct {
 	// logs either. A failure to load them then does not depend on the assumption.
 	NoVersionLoads bool
 
-	// MayBeCopies is true if the log directories may have been copied for diagnosis, without
-	// the topic data.
+	// MayBeCopies is true if the log directories may have been copied for diagnosis: without
+	// the topic data, or one after another while Kafka was running.
 	MayBeCopies bool
 
 	// NeedsFindingPerNode is true if the caller selects findings by their node, so that several nodes

@@ -86,6 +86,8 @@ type Node struct {
 	// UnrecordedTopics are the topics of stray replicas that the node's metadata log has never had,
 	// although it is complete from offset 0. They are part of [KindReplicas].
 	UnrecordedTopics []clusterid.ID `json:"unrecordedTopics,omitempty"`
+	// DeletedStrayTopics are the topics of stray replicas whose deletion that log shows.
+	DeletedStrayTopics []clusterid.ID `json:"deletedStrayTopics,omitzero"`
 
 	// Stores has an entry for each listener that uses TLS, keyed by the listener's name
 	// in upper case.

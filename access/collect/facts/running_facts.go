@@ -173,6 +173,18 @@ type UnusableInput struct {
 	Reason Reason `json:"reason"`
 }
 
+// Skipped returns the entry for the list of what was not checked. It is the one place that decides
+// that an argument which was not read rules out a good verdict, whatever the cause.
+//
+// The parts of a Kubernetes workload are no arguments. Many users may not read its volumes or claims,
+// and the running cluster is the evidence for its health.
+func (u UnusableInput) Skipped() finding.Skipped {
+	skipped := u.Reason.Skipped(u.Name)
+	skipped.IsInput = true
+	skipped.IsFailure = u.Reason.Cause != NotProvided
+	return skipped
+}
+
 // Lint is the linter's result for some configuration files.
 type Lint struct {
 	Files []string `json:"files,omitempty"` // the files that could be read

@@ -178,7 +178,7 @@ func (d *Disks) Read(version release.Release, opts Options) (*facts.Node, *metal
 	}
 	if log.Value != nil {
 		node.LogPath = log.Value.LogDir().Path
-		node.UnrecordedTopics = findUnrecordedTopics(log.Value, node.Directories)
+		explainStrayTopics(node, log.Value)
 	}
 	node.MetadataLog = facts.Gather(func() (*facts.MetadataLog, error) {
 		return readMetadataLog(node, log.Value, d.copiedConfig, opts)
@@ -198,7 +198,8 @@ func (d *Disks) logOf(node *facts.Node) facts.Fact[*metalog.Log] {
 		Cause:   facts.NotProvided,
 		Subject: "the metadata log of " + node.Settings().Title(),
 		Message: fmt.Sprintf("directory %q was used by a broker but has no metadata log", brokerDirs[0].Path),
-		Hint:    "to check whether the log was deleted, pass the node's configuration with -c on its host",
+		Hint: "also pass the node's metadata.log.dir; to check whether the log was deleted, pass the node's " +
+			"configuration with -c on its host",
 	})
 }
 

@@ -46,7 +46,7 @@ func ReadConfigured(node *facts.Node, opts Options) *metalog.Log {
 		// The log of a ready node may not be open. An error leaves the strays unexplained.
 		if len(strayTopicIDs(node.Directories)) > 0 {
 			ownLog, _ := OpenMetadataLog(node)
-			node.UnrecordedTopics = findUnrecordedTopics(ownLog, node.Directories)
+			explainStrayTopics(node, ownLog)
 		}
 	}
 

@@ -113,7 +113,7 @@ func GapFor(what string, reason facts.Reason) Gap {
 	return Gap{Skipped: skipped, Reason: reason}
 }
 
-// FailedChecks returns a gap for each check that was skipped because a request or a read has failed.
+// FailedChecks returns a gap for each skipped check that rules out a good verdict.
 func FailedChecks(notChecked []finding.Skipped) []Gap {
 	failed := sliceutil.Filter(notChecked, func(skipped finding.Skipped) bool { return skipped.IsFailure })
 	return sliceutil.Map(failed, func(skipped finding.Skipped) Gap { return Gap{Skipped: skipped} })

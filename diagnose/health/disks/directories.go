@@ -30,6 +30,19 @@ func checkDisksAreWritable(p *check.Pass, n *check.Node) {
 		}
 	}
 	markCheckedDisks(p, n)
+	requireMetadata(p, n)
+}
+
+// requireMetadata keeps the log directories of a broker from passing if no argument has the metadata
+// to compare them with.
+func requireMetadata(p *check.Pass, n *check.Node) {
+	reason := n.Facts.MetadataLog.Reason
+	if !n.IsBroker() || reason.Cause != facts.NotProvided || p.Cluster.NewestMetadata() != nil {
+		return
+	}
+	skipped := reason.Skipped(reason.Subject)
+	skipped.IsFailure = true
+	p.SkipItem(skipped)
 }
 
 // markCheckedDisks records how much of a node's disks the checks could examine.

@@ -160,7 +160,7 @@ func reportStoppedInventory(p *check.Pass, n *check.Node, inventory replicadiff.
 			"find out what deleted the replicas.")
 		findings = append(findings, f)
 	}
-	if leftovers := describeOrphans(inventory, "delete", "future"); len(leftovers) > 0 {
+	if leftovers := describeOrphans(inventory.Orphans, "delete", "future"); len(leftovers) > 0 {
 		f := replicasDiffer.At(finding.Place{File: inventory.Directory},
 			"%s stopped before it finished deleting or moving %s", n.Title(), text.Count(len(leftovers), "replica"))
 		f.Why = "The directories use disk space until the broker starts."
@@ -173,6 +173,8 @@ func reportStoppedInventory(p *check.Pass, n *check.Node, inventory replicadiff.
 		f.Severity = finding.Info
 		if p.MetadataSource == check.FromOwnCopy {
 			f = f.WithEvidence("according to the broker's own metadata log, which may be stale")
+		} else if p.MayBeCopiedWhileRunning(n) {
+			f = f.WithEvidence("this is normal if the directory was copied while the broker was running")
 		}
 		p.Report(f)
 	}
@@ -219,7 +221,15 @@ const strayTopic = "stray-replicas"
 
 // reportStrayDirectories reports the replicas that the broker has already marked as stray.
 func reportStrayDirectories(p *check.Pass, n *check.Node, inventory replicadiff.Inventory) {
-	strays := describeOrphans(inventory, "stray")
+	isOfDeletedTopic := func(orphan replicadiff.Orphan) bool {
+		return slices.Contains(n.Facts.DeletedStrayTopics, orphan.TopicID)
+	}
+	if deleted := sliceutil.Filter(inventory.Orphans, isOfDeletedTopic); len(deleted) > 0 {
+		p.Report(deletedStraysFinding(inventory.Directory, deleted))
+	}
+	inventory.Orphans = sliceutil.Reject(inventory.Orphans, isOfDeletedTopic)
+
+	strays := describeOrphans(inventory.Orphans, "stray")
 	if len(strays) == 0 {
 		return
 	}
@@ -275,6 +285,17 @@ func reportStrayDirectories(p *check.Pass, n *check.Node, inventory replicadiff.
 	p.Report(f)
 }
 
+// deletedStraysFinding describes stray replicas whose topics the metadata log shows to have been deleted.
+func deletedStraysFinding(directory string, strays []replicadiff.Orphan) finding.Finding {
+	f := replicasDiffer.At(finding.Place{File: directory}, "deleted topics have left %s",
+		text.Count(len(strays), "stray replica"))
+	f.Severity = finding.Info
+	f.Why = "The topics were deleted while the broker was stopped. Kafka never removes the directories, so they " +
+		"keep using disk space."
+	f.Fix = finding.Fixf("To reclaim the space, follow the runbook.").See(strayTopic)
+	return f.WithEvidence(text.JoinFirstTen(describeOrphans(strays, "stray")))
+}
+
 // isOnlyNode reports whether n is the whole cluster, and 'recover plan' can read its stray replicas. That
 // requires the node's configuration file and its disks on this machine.
 func isOnlyNode(p *check.Pass, n *check.Node) bool {
@@ -300,9 +321,9 @@ func resetFinding(n *check.Node, place finding.Place, topics []string, restore f
 }
 
 // describeOrphans returns the name and size of each leftover directory of the given kinds.
-func describeOrphans(inventory replicadiff.Inventory, kinds ...string) []string {
+func describeOrphans(orphans []replicadiff.Orphan, kinds ...string) []string {
 	var descriptions []string
-	for _, orphan := range inventory.Orphans {
+	for _, orphan := range orphans {
 		if slices.Contains(kinds, orphan.Kind) {
 			descriptions = append(descriptions, fmt.Sprintf("%s (%s)", orphan.Name, text.ByteSize(orphan.Bytes)))
 		}

@@ -42,7 +42,7 @@ func checkLint(p *check.Pass) {
 		if skipped.File != "" && skipped.File != what {
 			what += " in " + skipped.File
 		}
-		p.Skip(what, skipped.Because)
+		p.SkipItem(finding.Skipped{What: what, Because: skipped.Because, IsFailure: skipped.IsFailure})
 	}
 
 	hasComparedClusterIDs := p.Predicts(&rules.ClusterIDDiffers.Rule)

@@ -28,6 +28,71 @@ var RunningConfigCheck = &check.Check{
 	EachNode:    checkRunningConfig,
 }
 
+// RemoteMinISRCheck is the part of [RunningConfigCheck] that needs no file. Other dynamic configs are
+// somebody's choice, but a controller sets this one by itself, to its own value (KIP-966).
+var RemoteMinISRCheck = &check.Check{
+	Subject: "the settings of the running brokers",
+	Rules:   []*finding.Rule{configuration.OverriddenConfiguration},
+	Needs:   facts.KindRemoteConfigs,
+	Cluster: checkRemoteMinISR,
+}
+
+func checkRemoteMinISR(p *check.Pass) {
+	// One command corrects all brokers that have the same values from the cluster-wide default.
+	type override struct {
+		running, inFile int64
+		entity          int32 // the broker that has its own dynamic value, or -1
+	}
+	brokers := map[override][]int32{}
+	var overrides []override
+	for _, id := range sliceutil.SortedKeys(p.Cluster.RemoteConfigs) {
+		reported := p.Cluster.RemoteConfigs[id].Value[facts.MinISR]
+		running, hasValue := infer.ParseNumber(reported.Value)
+		inFile, _ := infer.ParseNumber(reported.File)
+		if !reported.Dynamic || !hasValue || running >= inFile {
+			continue
+		}
+		if n := p.LocalNode(id); n != nil && n.Facts.RunningConfig.Known() {
+			continue // checkRunningConfig has the present file
+		}
+
+		key := override{running: int64(running), inFile: int64(inFile), entity: -1}
+		if sourceOf(reported) == config.FromBroker {
+			key.entity = id
+		}
+		if brokers[key] == nil {
+			overrides = append(overrides, key)
+		}
+		brokers[key] = append(brokers[key], id)
+	}
+
+	metadata, place := p.ObservedMetadata()
+	if metadata == nil && len(overrides) > 0 {
+		_, reason := p.ObservedMetadataCertainty()
+		p.SkipUnknown("the settings of the running brokers", reason)
+		return
+	}
+	for _, o := range overrides {
+		ids := brokers[o]
+		f := configuration.OverriddenConfiguration.At(place,
+			"a dynamic config lowers %s from %d to %d on %s", facts.MinISR, o.inFile, o.running,
+			text.Nodes("broker", ids))
+		f.Key = facts.MinISR
+		f.Why = fmt.Sprintf("The value %d in the configuration file has no effect, so a write with acks=all needs "+
+			"only %s.", o.inFile, text.Count(o.running, "in-sync replica"))
+		f.Fix = restoreMinISRFix(p, ids[0], p.Cluster.RemoteConfigs[ids[0]].Value[facts.MinISR], o.inFile)
+		p.Report(f)
+	}
+}
+
+// sourceOf returns the source with the highest precedence for a key that has a dynamic value.
+func sourceOf(running kafka.BrokerConfig) config.Source {
+	if running.First == nil {
+		return config.FromDefault
+	}
+	return running.First.Source
+}
+
 func checkRunningConfig(p *check.Pass, n *check.Node) {
 	overridden := kafka.OverriddenConfigs(n.Node, n.Facts.RunningConfig.Value)
 	if len(overridden) == 0 {
@@ -54,26 +119,25 @@ func overriddenConfigFix(p *check.Pass, n *check.Node, overridden []kafka.Differ
 	}
 }
 
-// overriddenMinISRFix returns the steps that set the dynamic min.insync.replicas to the value in the file.
-// While eligible leader replicas are enabled, Kafka refuses to delete the cluster-wide value (KIP-966).
+// overriddenMinISRFix is [restoreMinISRFix] for a broker whose file was passed.
 func overriddenMinISRFix(p *check.Pass, n *check.Node) finding.Fix {
 	inFile, isValid := n.Int(facts.MinISR)
 	if !isValid {
 		return finding.Fixf("Correct %s in the configuration file.", facts.MinISR)
 	}
+	return restoreMinISRFix(p, n.NodeID, n.Facts.RunningConfig.Value[facts.MinISR], int64(inFile))
+}
 
-	running := n.Facts.RunningConfig.Value[facts.MinISR]
-	source := config.FromDefault
-	if running.First != nil {
-		source = running.First.Source
-	}
+// restoreMinISRFix returns the steps that set the dynamic min.insync.replicas to the value in the file.
+// While eligible leader replicas are enabled, Kafka refuses to delete the cluster-wide value (KIP-966).
+func restoreMinISRFix(p *check.Pass, broker int32, running kafka.BrokerConfig, inFile int64) finding.Fix {
 	var metadata *image.Image
 	if live := p.Cluster.LiveMetadata; live.Known() {
 		metadata = live.Value.Image
 	}
 
 	setting := fmt.Sprintf("%s=%d", facts.MinISR, inFile)
-	command := advice.AlterThroughBroker(metadata, n.NodeID, source).With(kafkatool.AddConfig(setting)...)
+	command := advice.AlterThroughBroker(metadata, broker, sourceOf(running)).With(kafkatool.AddConfig(setting)...)
 
 	// A higher dynamic value was probably set on purpose, and protects more copies of each record.
 	if dynamic, _ := infer.ParseNumber(running.Value); dynamic > float64(inFile) {

@@ -34,7 +34,13 @@ func checkElectedLog(p *check.Pass) {
 	}
 
 	gaps := findTopicGaps(p)
-	if f := unsafeElection(p.Cluster); f != nil && !onlyLacksVotes(p) {
+	f := unsafeElection(p.Cluster)
+	if (f != nil || len(gaps) > 0) && mayOnlyBeEarlierCopies(p) {
+		p.SkipCopiedMetadata()
+		return
+	}
+
+	if f != nil && !onlyLacksVotes(p) {
 		// The order of the starts protects the topics of the voters that start first. Separate findings
 		// would prohibit that order.
 		isUnprotected := func(gap topicGap) bool { return !slices.Contains(comparison.SafeVoters, gap.holder.NodeID) }
@@ -60,6 +66,25 @@ func checkElectedLog(p *check.Pass) {
 	for _, gap := range gaps {
 		p.Report(topicGapFinding(p, gap))
 	}
+}
+
+// mayOnlyBeEarlierCopies reports whether the time of a copy can explain every controller's log that is behind.
+func mayOnlyBeEarlierCopies(p *check.Pass) bool {
+	for _, n := range p.Nodes {
+		if !n.IsController() {
+			continue
+		}
+		if !p.MayBeCopiedWhileRunning(n) {
+			return false
+		}
+		if !n.HasMetadataRecords() {
+			return false // a running controller has records
+		}
+		if infer.HasIncompleteLog(n) || n.Log.Loss != nil {
+			return false // the log is damaged, and not only older
+		}
+	}
+	return true
 }
 
 // A topicGap is a set of topics that a candidate for the leadership has never seen.

@@ -116,11 +116,47 @@ func checkLastReplicas(p *check.Pass, n *check.Node) {
 	p.SkipDisklessTopics(n)
 	noteUnknownElectionDefault(p, n)
 	partitions := partitionsByRisk(p, n)
+	if p.MayBeCopiedWhileRunning(n) {
+		partitions = skipUnprovedLosses(p, n, partitions)
+	}
 	for _, risk := range slices.Sorted(maps.Keys(partitions)) {
 		reportLeadershipRisk(p, n, risk, partitions)
 		n.MarkReplicasReported(partitions[risk]...)
 	}
 	checkStalledReplicas(p, n)
+}
+
+// skipUnprovedLosses returns those of the partitions whose loss also holds for a copy of a running
+// broker, and lists the others as not checked. Only a replaced disk does not depend on the moment.
+func skipUnprovedLosses(
+	p *check.Pass, n *check.Node, partitions map[leadershipRisk][]string,
+) map[leadershipRisk][]string {
+	proved := map[leadershipRisk][]string{}
+	var unproved []string
+	for risk, names := range partitions {
+		for _, name := range names {
+			if hasReplacedDisk(p, n, name) {
+				proved[risk] = append(proved[risk], name)
+			} else {
+				unproved = append(unproved, name)
+			}
+		}
+	}
+	if len(unproved) > 0 {
+		p.SkipCopiedReplicas(n)
+		p.UncomparedBrokers = append(p.UncomparedBrokers, n.NodeID)
+		n.MarkReplicasReported(unproved...)
+	}
+	return proved
+}
+
+// hasReplacedDisk reports whether the directories of n lack the disk on which the controllers expect a replica.
+func hasReplacedDisk(p *check.Pass, n *check.Node, name string) bool {
+	topic, partition := lookUpPartition(p, name)
+	if broker := p.Metadata.Brokers[n.NodeID]; broker != nil && !broker.HasOnlineReplica(partition) {
+		return false // the broker has reported the disk as failed, so it may only have been impossible to copy
+	}
+	return findRecordGap(p, n, topic, partition) == diskLost
 }
 
 // partitionsByRisk returns the names of the partitions that a broker could lead without all

@@ -53,6 +53,13 @@ func checkBrokerEpoch(p *check.Pass, n *check.Node) {
 	if n.Facts.HasProcess || n.Facts.Readiness.Value.Listening {
 		return // the registration may be that of the present process
 	}
+	if p.MayBeCopiedWhileRunning(n) {
+		// The broker may have been restarted after the copy.
+		if outdated, _ := directoriesOlderThan(n, registration.Epoch); len(partitionsLedFrom(p, n, outdated)) > 0 {
+			p.SkipCopiedReplicas(n)
+		}
+		return
+	}
 	if hazard, found := restoredDiskHazard(p, n, registration); found {
 		p.Hazard(hazard)
 		return

@@ -29,6 +29,11 @@ func checkStalledReplicas(p *check.Pass, n *check.Node) {
 		return
 	}
 
+	if p.MayBeCopiedWhileRunning(n) {
+		p.SkipCopiedReplicas(n)
+		return
+	}
+
 	brokers := map[int32]bool{}
 	for _, name := range names {
 		brokers[n.Facts.StalledReplicas[name].Broker] = true

@@ -33,7 +33,9 @@ func checkLeaderEpochs(p *check.Pass, n *check.Node) {
 					r.Name, mismatch.LeaderEpoch, mismatch.KnownLeaderEpoch))
 			}
 		}
-		if len(ahead) > 0 {
+		if len(ahead) > 0 && p.MayBeCopiedAfterMetadata(n) {
+			p.SkipCopiedMetadata()
+		} else if len(ahead) > 0 {
 			f := replicadiff.EpochAhead.At(finding.Place{File: dir.Path},
 				"%s has topic records with a newer leader epoch than the cluster metadata", n.Title())
 			p.Report(f.WithEvidence(text.JoinFirstTen(ahead)))

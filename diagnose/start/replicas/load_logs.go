@@ -94,7 +94,12 @@ func checkLoadLogs(p *check.Pass, n *check.Node) {
 				byPartition[partition] = stored
 			}
 
-			if isMistakenForPartition(p, &r) {
+			if !isMistakenForPartition(p, &r) {
+				continue
+			}
+			if p.MayBeCopiedWhileRunning(n) {
+				p.SkipCopiedReplicas(n) // the files of a deleted topic may have vanished during the copy
+			} else {
 				p.Report(mistakenPartitionFinding(n, dir, r.Name))
 			}
 		}

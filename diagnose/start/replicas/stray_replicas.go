@@ -68,6 +68,11 @@ const (
 	staleAssignment  // the replica is newer than the metadata that assigns it elsewhere
 )
 
+// mayBeNewerThanMetadata reports whether a replica also has the cause if it was read later than the metadata.
+func mayBeNewerThanMetadata(cause strayCause) bool {
+	return cause == unknownPartition || cause == differentTopicID || cause == staleAssignment
+}
+
 // strayEvidence introduces the list of the replicas with each cause in a finding.
 var strayEvidence = map[strayCause]string{
 	missingTopicID:   "partition.metadata is missing",
@@ -105,6 +110,10 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 				continue
 			}
 			n.MarkReplicasReported(r.Name)
+			if mayBeNewerThanMetadata(stray.cause) && p.MayBeCopiedAfterMetadata(n) {
+				p.SkipCopiedMetadata()
+				continue
+			}
 			if n.Exits() && hasBadFile(stray.StoredReplica, facts.TopicIDFile, facts.EmptyTopicIDFile) {
 				continue // checkLoadLogs has reported the file, and repairing it restores the topic ID
 			}

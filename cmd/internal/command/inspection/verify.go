@@ -2,7 +2,11 @@ package inspection
 
 import (
 	"cmp"
+	"fmt"
+	"io/fs"
+	"path"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -11,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/verify"
+	"github.com/kraftctl/kraftctl/kraft/datadir"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -30,7 +35,8 @@ snapshots. For each problem, the report shows which data is lost and what Kafka 
 Unless Kafka skips or repairs the damage, the report ends with the 'kraftctl doctor' command that
 prints the fix.
 
-The exit code is 0 if all files are valid, and 1 if a file is corrupt or a log is inconsistent.`,
+The exit code is 0 if all files are valid, and 1 if a file is corrupt or a log is inconsistent.
+Otherwise, it is 2 if a node has replicas, but no argument has a metadata log.`,
 		Example: `  kraftctl inspect verify /var/lib/kafka
   kraftctl inspect verify backup.tar.gz --output json`,
 		Args: cobra.MinimumNArgs(1),
@@ -87,5 +93,39 @@ func runVerify(app *cli.App, paths []string, quiet bool) error {
 		output += suggestDoctor(app, paths, targets.List)
 	}
 	err = app.Print(report, cli.Text(output))
-	return cli.Verdict(cmp.Or(err, unsupported), isHealthy)
+	return cmp.Or(cli.Verdict(cmp.Or(err, unsupported), isHealthy), requireMetadataLog(targets.List))
+}
+
+// requireMetadataLog returns an error if a target has the replicas of a node, but none has metadata
+// records. The remaining files say nothing about the log that the command is meant to verify.
+func requireMetadataLog(targets []source.Target) error {
+	var withReplicas string
+	for _, target := range targets {
+		for _, log := range target.Logs {
+			if log.IsTopic {
+				continue
+			}
+			if end, err := log.End(); err != nil || end.Offset > 0 {
+				return nil
+			}
+			if withReplicas == "" && hasReplicas(target.Src.FS, log) {
+				withReplicas = log.LogDir().Path
+			}
+		}
+	}
+	if withReplicas == "" {
+		return nil
+	}
+	return cli.UsageError(fmt.Errorf("%s has replicas, but no metadata log with records was found", withReplicas),
+		"also pass the node's metadata.log.dir (by default the first entry of log.dirs); if "+metalog.PartitionDir+
+			" is missing there, run 'kraftctl doctor' on the node's configuration file before you start the node")
+}
+
+// hasReplicas reports whether the log directory of log has the directory of a topic's partition.
+func hasReplicas(files fs.FS, log *metalog.Log) bool {
+	entries, _ := fs.ReadDir(files, path.Join(log.Dir, log.LogDir().FileName("."))) // only evidence counts
+	return slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
+		_, isPartition := datadir.ParsePartitionDirectory(entry.Name())
+		return isPartition && entry.IsDir() && !strings.HasPrefix(entry.Name(), metalog.PartitionDir)
+	})
 }

@@ -295,7 +295,7 @@ func checkStarts(collected *collect.Result, checks check.Suite) *check.Report {
 			report.NotChecked = append(report.NotChecked, skipped)
 		}
 		for _, input := range cluster.UnusableInputs {
-			report.NotChecked = append(report.NotChecked, input.Reason.Skipped(input.Name))
+			report.NotChecked = append(report.NotChecked, input.Skipped())
 		}
 	}
 	for _, log := range collected.LeaderLogs {
