@@ -26,6 +26,7 @@ func TestRandomIncidents(t *testing.T) {
 	beginParallel(t)
 	recordings := recordIncidents(t, parseNumberRanges(t, *incidentSeeds), cmp.Or(*recordingsDir, t.TempDir()))
 	t.Run("timeline", func(t *testing.T) { judgeTimelines(t, recordings) })
+	t.Run("doctor", func(t *testing.T) { judgeDiagnoses(t, recordings) })
 }
 
 // recordIncidents returns the recordings of seeds in dir. It runs Kafka only for those that dir lacks.
