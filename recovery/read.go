@@ -16,7 +16,6 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -82,7 +81,8 @@ func findDeletionsInLog(log, source *copies.Copy, unknown map[clusterid.ID]bool)
 	}
 
 	// A record that cannot be decoded is skipped. That can only hide a topic, whose replicas are then kept.
-	states := image.States{Log: valid, Skip: metadata.IsValidPartitionRecord}
+	states := image.States{Log: valid}
+	states.IgnorePartitions = true
 	states.Damaged = func(*metalog.Damage) {}
 	earlier, err := states.Before(image.End)
 	if err != nil {

@@ -17,7 +17,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
@@ -109,9 +108,7 @@ func Load(env Env, path string, request Request) (*Loader, *image.Image, error) 
 		return nil, nil, err
 	}
 
-	if request.SkipPartitions {
-		l.Skip = metadata.IsValidPartitionRecord
-	}
+	l.IgnorePartitions = request.SkipPartitions
 	l.point = point
 	l.locatesQuietly = request.LocatesQuietly
 	img, err := l.At(point)

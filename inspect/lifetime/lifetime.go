@@ -142,12 +142,14 @@ func (l *reader) read(log *metalog.Log, span metalog.Span) error {
 	// Partition records make up most of a log, so they are counted without being decoded.
 	isIrrelevant := metadata.SkipAllExcept(
 		(*metadata.TopicRecord)(nil), (*metadata.RemoveTopicRecord)(nil), (*metadata.BeginTransactionRecord)(nil),
-		(*metadata.EndTransactionRecord)(nil), (*metadata.AbortTransactionRecord)(nil))
+		(*metadata.EndTransactionRecord)(nil), (*metadata.AbortTransactionRecord)(nil),
+		(*metadata.PartitionRecord)(nil))
 	span.Skip = func(value []byte) bool {
-		if id, number, ok := metadata.PartitionOf(value); ok && !metadata.IsPartitionChange(value) {
-			l.partitionCounts[id] = max(l.partitionCounts[id], int(number)+1)
+		id, number, isKnownVersion := metadata.PartitionOf(value)
+		if isKnownVersion && !metadata.IsPartitionChange(value) {
+			l.countPartition(id, number)
 		}
-		return isIrrelevant(value)
+		return isKnownVersion || isIrrelevant(value)
 	}
 
 	for step, err := range log.Replay(span, metalog.SkipNoOps()) {
@@ -164,9 +166,15 @@ func (l *reader) read(log *metalog.Log, span metalog.Span) error {
 			l.addCreation(step, r)
 		case *metadata.RemoveTopicRecord:
 			l.addDeletion(step, r.TopicId)
+		case *metadata.PartitionRecord: // of a newer version
+			l.countPartition(r.TopicId, r.PartitionId)
 		}
 	}
 	return nil
+}
+
+func (l *reader) countPartition(topic metadata.UUID, number int32) {
+	l.partitionCounts[topic] = max(l.partitionCounts[topic], int(number)+1)
 }
 
 func (l *reader) addCreation(step *metalog.Step, r *metadata.TopicRecord) {

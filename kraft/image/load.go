@@ -4,6 +4,7 @@ import (
 	"errors"
 	"iter"
 
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -38,8 +39,7 @@ type States struct {
 	Options
 	Log *metalog.Log
 
-	// Skip, if not nil, selects encoded records that need not be replayed. An example is
-	// [metadata.IsValidPartitionRecord].
+	// Skip, if not nil, selects encoded records that need not be replayed.
 	Skip func(value []byte) bool
 
 	previous   *Builder // the builder of the previous state, or nil
@@ -61,6 +61,9 @@ func (s *States) Before(end int64) (*Image, error) {
 	}
 	span.NeedsBase = true
 	span.Skip = s.Skip
+	if s.IgnorePartitions && s.Skip == nil {
+		span.Skip = metadata.IsValidPartitionRecord // any other partition record may have an extension
+	}
 
 	// If the replay fails, there is no state to continue from.
 	s.previous = nil

@@ -28,6 +28,10 @@ type Options struct {
 	// IgnoreLeaders omits [LeaderNotReplica], the only problem whose detection slows a replay down.
 	IgnoreLeaders bool
 
+	// IgnorePartitions leaves all topics without partitions, which saves time and memory. The extensions
+	// in partition records are still listed.
+	IgnorePartitions bool
+
 	// PartitionsOf, if not nil, lets [Builder.Consume] drop the partition records of all other topics.
 	// The partitions of those topics are then incomplete, and OnProblem is not reliable for them.
 	PartitionsOf *metadata.TopicFilter
@@ -183,9 +187,13 @@ func (b *Builder) intern(s string) string {
 func (b *Builder) replay(rec metadata.Record) {
 	switch r := rec.(type) {
 	case *metadata.PartitionRecord:
-		b.replayPartition(r)
+		if !b.opts.IgnorePartitions {
+			b.replayPartition(r)
+		}
 	case *metadata.PartitionChangeRecord:
-		b.replayPartitionChange(r)
+		if !b.opts.IgnorePartitions {
+			b.replayPartitionChange(r)
+		}
 	case *metadata.TopicRecord:
 		b.createTopic(r)
 	case *metadata.RemoveTopicRecord:
