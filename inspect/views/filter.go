@@ -105,8 +105,11 @@ func isRecovering(p *image.Partition) bool { return p.Recovery == image.Recoveri
 
 // HasPartitionFilter reports whether f has a broker, a partition or a condition.
 func (f *Filter) HasPartitionFilter() bool {
-	return f.Broker >= 0 || f.Partition != nil || slices.Contains(f.Required[:], true)
+	return f.Broker >= 0 || f.Partition != nil || f.RequiresCondition()
 }
+
+// RequiresCondition reports whether f requires one of [PartitionConditions].
+func (f *Filter) RequiresCondition() bool { return slices.Contains(f.Required[:], true) }
 
 // Requires reports whether a partition must have the condition with the given name.
 func (f *Filter) Requires(name string) bool {
