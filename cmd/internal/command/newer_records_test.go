@@ -10,6 +10,7 @@ import (
 	"path"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -93,11 +94,13 @@ func evolveLogs(t *testing.T, files fstest.MapFS, typ metadata.Type, evolve evol
 type newerPromise int
 
 const (
-	staysBad     newerPromise = iota // the answer for the original log is a refusal
-	stillStarts                      // exit code 0
-	hasNoVerdict                     // exit code 2
-	showsNoOK                        // no partition is "ok"
-	refusesNewer                     // a refusal, even if the record can be decoded
+	staysBad        newerPromise = iota // the answer for the original log is a refusal
+	stillStarts                         // exit code 0
+	hasNoVerdict                        // exit code 2
+	showsNoOK                           // no partition is "ok"
+	refusesNewer                        // a refusal, even if the record can be decoded
+	advisesNoFormat                     // no fix that ensure would refuse
+	printsSame                          // the original text if the record can be decoded, and never a new problem
 )
 
 type newerQuestion struct {
@@ -110,9 +113,15 @@ type newerAnswer struct {
 	output string
 }
 
+// runSpecific matches the notes about extensions, and the lines with the paths of one run.
+var runSpecific = regexp.MustCompile(`(?m)^.*(newer than this kraftctl|controller1).*\n`)
+
+func withoutNotes(a newerAnswer) string { return runSpecific.ReplaceAllString(a.output, "") }
+
 // unmet returns the expectation that got does not meet, or "".
 func (q newerQuestion) unmet(original, got newerAnswer, isReadable, isAboutClients bool) string {
 	const exitNoVerdict, exitRefused = 2, 3
+	const problem = "problem with the metadata record"
 	countOK := func(a newerAnswer) int { return strings.Count(a.output, " ok") }
 
 	switch {
@@ -121,6 +130,12 @@ func (q newerQuestion) unmet(original, got newerAnswer, isReadable, isAboutClien
 	case q.promise == refusesNewer:
 	case isReadable && (got.code != original.code || countOK(got) != countOK(original)):
 		return "the original answer"
+	case q.promise == printsSame && isReadable && withoutNotes(got) != withoutNotes(original):
+		return "the original text"
+	case strings.Count(got.output, problem) > strings.Count(original.output, problem):
+		return "no new problem"
+	case q.promise == advisesNoFormat && !isAboutClients && strings.Contains(got.output, "kraftctl ensure "):
+		return "no advice to format"
 	case original.code != 0 && got.code == 0:
 		return "no better answer"
 	case q.promise == stillStarts && got.code != 0:
@@ -219,6 +234,15 @@ func newerSituations(t *testing.T) []newerSituation {
 				{"kraftctl restart-order $ROOT/controller1", hasNoVerdict},
 				{"kraftctl inspect impact $ROOT/controller1 --down 11", hasNoVerdict},
 				{"kraftctl inspect partitions kafka://$SERVER", showsNoOK},
+				{"kraftctl inspect partitions $ROOT/controller1 --offline", hasNoVerdict},
+				{"kraftctl inspect topics $ROOT/controller1 --under-replicated", hasNoVerdict},
+				{"kraftctl preflight kafka://$SERVER --kafka-version $NEXT", hasNoVerdict},
+				{"kraftctl preflight -c $ROOT/broker.properties --kafka-version $NEXT", advisesNoFormat},
+				{"kraftctl inspect features $ROOT/controller1", printsSame},
+				{"kraftctl inspect configs $ROOT/controller1", printsSame},
+				{"kraftctl inspect timeline $ROOT/controller1", printsSame},
+				{"kraftctl inspect timeline $ROOT/controller1 --kind broker-fenced", printsSame},
+				{"kraftctl export $ROOT/controller1", printsSame},
 			},
 		},
 		{

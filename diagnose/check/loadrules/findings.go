@@ -21,6 +21,12 @@ func Findings(r *survey.Result) iter.Seq2[survey.Obstacle, finding.Finding] {
 	main := slices.IndexFunc(r.Obstacles, func(o survey.Obstacle) bool { return r.IsFatal(o) && isShared(o) })
 	isMerged := func(i int) bool { return main >= 0 && i != main && isShared(r.Obstacles[i]) }
 
+	// Whatever is newer than kraftctl also has one cause and one fix.
+	if main < 0 {
+		main = slices.IndexFunc(r.Obstacles, survey.Obstacle.IsFromFuture)
+		isShared = survey.Obstacle.IsFromFuture
+	}
+
 	return func(yield func(survey.Obstacle, finding.Finding) bool) {
 		for i, o := range r.Obstacles {
 			if isMerged(i) {
@@ -41,6 +47,9 @@ func Findings(r *survey.Result) iter.Seq2[survey.Obstacle, finding.Finding] {
 
 // summarize describes o as one line of evidence in a finding about file.
 func summarize(r *survey.Result, o survey.Obstacle, file string) string {
+	if o.IsFromFuture() {
+		return "also: " + nameFuture(o)
+	}
 	if o.File == file {
 		return "also: " + describeKind(r, o).MessageWithEvidence()
 	}

@@ -61,24 +61,26 @@ func describeLevel(r *survey.Result, o survey.Obstacle) finding.Finding {
 
 // describeFuture describes an obstacle for which [survey.Obstacle.IsFromFuture] is true.
 func describeFuture(r *survey.Result, o survey.Obstacle) finding.Finding {
-	var subject string
-	switch o.Kind {
-	case survey.RecordType:
-		subject = "record " + o.Type
-	case survey.RecordVersion:
-		subject = fmt.Sprintf("version %d of %s", *o.RecordVersion, o.Type)
-	case survey.QuorumVersion:
-		subject = fmt.Sprintf("version %d of quorum-state", *o.RecordVersion)
-	default:
-		subject = o.Feature + " " + survey.FormatLevel(o.Feature, *o.Level)
-	}
-
 	f := describeKind(r, o)
 	f.Message = fmt.Sprintf("%s is newer than Kafka %s, the latest version that kraftctl supports",
-		subject, release.Newest())
+		nameFuture(o), release.Newest())
 	f.Why = "The node's Kafka version is newer too, but kraftctl may miss a problem."
 	f.Fix = finding.Advice("Upgrade kraftctl.")
 	return f
+}
+
+// nameFuture names the record, file or feature level of such an obstacle.
+func nameFuture(o survey.Obstacle) string {
+	switch o.Kind {
+	case survey.RecordType:
+		return "record " + o.Type
+	case survey.RecordVersion:
+		return fmt.Sprintf("version %d of %s", *o.RecordVersion, o.Type)
+	case survey.QuorumVersion:
+		return fmt.Sprintf("version %d of quorum-state", *o.RecordVersion)
+	default:
+		return o.Feature + " " + survey.FormatLevel(o.Feature, *o.Level)
+	}
 }
 
 func describeMissingVersion(r *survey.Result, o survey.Obstacle) finding.Finding {

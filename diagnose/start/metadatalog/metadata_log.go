@@ -76,7 +76,9 @@ func checkMetadataLogIsSupported(p *check.Pass, n *check.Node) {
 		exits = true
 	}
 
-	if obstacle, found := sliceutil.Find(surveyed.Obstacles, survey.Obstacle.IsFromFuture); found && !exits {
+	// If all obstacles are listed, a finding says the same.
+	obstacle, isFromFuture := sliceutil.Find(surveyed.Obstacles, survey.Obstacle.IsFromFuture)
+	if isFromFuture && !listsAllObstacles(p) {
 		f := loadrules.Describe(surveyed, obstacle)
 		p.SkipWithFix(check.NewerMetadataSubject, f.Message, f.Fix)
 	}

@@ -16,6 +16,13 @@ import (
 // formatEmptyDiskFix returns the options for formatting an empty disk. Only the operator can tell
 // a new cluster from a replaced disk, and the command for the former would lose data on the latter.
 func formatEmptyDiskFix(p *check.Pass, n *check.Node, dir *facts.Directory) finding.Fix {
+	// The node may have had a partition's last replica, so ensure would refuse to format the disk.
+	if live := p.Cluster.LiveMetadata; live.Known() && len(live.Value.HiddenChanges()) > 0 {
+		return finding.Forbidf(finding.Format(n.NodeID), "Do not format %s yet.", n.Title()).
+			Casef("If the node or the disk is new").
+			Thenf("Upgrade kraftctl, which cannot read all of the cluster's metadata. Then run this command again.")
+	}
+
 	var fix finding.Fix
 	hasRun := func(other *check.Node) bool { return infer.WasEverStarted(other.Facts) }
 	if !p.Cluster.LiveMetadata.Known() && !slices.ContainsFunc(p.AllNodes, hasRun) {

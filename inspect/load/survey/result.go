@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/revival"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -47,6 +48,9 @@ type Result struct {
 	// HasFutureRegistration is true if the node has registered support for a feature level that
 	// no known release supports.
 	HasFutureRegistration bool `json:"-"`
+
+	// UnreadRecords are the records that the release would load, but that kraftctl cannot read.
+	UnreadRecords metalog.Extensions `json:"-"`
 
 	// SnapshotConfigs has the dynamic broker configs in the snapshot that the release loads, by
 	// broker ID, or "" for the cluster-wide defaults. It contains secrets.

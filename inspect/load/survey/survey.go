@@ -64,6 +64,9 @@ func Take(log *metalog.Log, opts Options) (*Result, *load.Prediction, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	if prediction.State != nil {
+		result.UnreadRecords = prediction.State.UnreadRecords()
+	}
 	return result, prediction, nil
 }
 
