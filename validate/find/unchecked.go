@@ -74,6 +74,9 @@ func (f *finder) listUnchecked(files []*inputFile) {
 			continue
 		case file.kind != nil:
 			f.addUnchecked(file, file.kind, "")
+		case file.edited != "":
+			file.isOtherFormat = true
+			f.addUnchecked(file, kindOfEditor(file.name), "")
 		case file.isTruncated:
 			// Nobody writes a script or a template of that size, so the file does not fail the run.
 			f.Notes = append(f.Notes,
@@ -84,6 +87,14 @@ func (f *finder) listUnchecked(files []*inputFile) {
 	}
 
 	f.NotChecked = append(f.NotChecked, f.unchecked...)
+}
+
+// kindOfEditor returns the kind of a file whose only sign of a node is that it edits a node's file.
+func kindOfEditor(name string) *filekind.Kind {
+	if kind := filekind.ByName(name); kind != nil && kind != filekind.Config {
+		return kind
+	}
+	return filekind.Script
 }
 
 // cover records that a file was checked or reported, possibly through another file, so that

@@ -60,7 +60,7 @@ func (t *textReport) writeFailingUnchecked(report *validate.Report) {
 	entries := find.GroupSkipped(failing)
 	for i, entry := range entries {
 		if !entry.IsCurable && !entry.Fix.IsEmpty() && !report.FailsWithoutNode() {
-			entries[i].Fix = entry.Fix.Finally().Thenf("Exempt the original from this run, as shown below.")
+			entries[i].Fix = entry.Fix.Finally().Thenf("Exempt what kraftctl cannot check, as shown below.")
 		}
 	}
 	t.b.WriteString(Renderer{Verbose: true}.NotChecked(entries))
