@@ -26,11 +26,15 @@ type Kustomization struct {
 
 	SelectorLabels []string // the keys of the labels that it sets in pod templates and in selectors
 	TemplateLabels []string // the keys of the labels that it sets in pod templates, but not in selectors
+	LabelKeys      []string // the keys of all labels that it sets in the metadata of resources
 
 	Namespace  string // replaces the namespace of all resources, unless it is empty
 	NamePrefix string
 	NameSuffix string
-	Transforms bool // it has replacements, variables or transformers, which can change any field
+	Transforms bool // it has variables or transformers, which can change any field
+
+	Replaced         []Target // the resources that its inline replacements write to
+	ReplacementFiles []string // see [ParseReplacements]
 
 	inputs      []string // patches and other files that change resources
 	components  []string // those of Resources that can change the other resources
@@ -48,7 +52,37 @@ type Patch struct {
 }
 
 // A Target selects resources by patterns. An empty pattern selects all resources.
-type Target struct{ Kind, Name string }
+type Target struct{ Kind, Name, LabelSelector string }
+
+func parseTarget(value any) Target {
+	return Target{
+		Kind: stringAt(value, "kind"), Name: stringAt(value, "name"), LabelSelector: stringAt(value, "labelselector"),
+	}
+}
+
+// ParseReplacements returns the resources that the replacements in a file write to. If the file is
+// invalid, the result selects all resources.
+func ParseReplacements(data []byte) []Target {
+	var replacements any
+	if len(data) > MaxKustomizationSize || yaml.Unmarshal(data, &replacements) != nil {
+		return []Target{{}}
+	}
+	return replacedBy(replacements)
+}
+
+// replacedBy returns the targets of a replacement or a list of them. It ignores their reject lists.
+func replacedBy(replacements any) []Target {
+	var targets []Target
+	for _, list := range valuesAt(replacements, "targets") {
+		for _, selected := range valuesAt(list, "select") {
+			targets = append(targets, parseTarget(selected))
+		}
+	}
+	if len(targets) == 0 {
+		return []Target{{}}
+	}
+	return targets
+}
 
 // An ImageChange replaces the tag or the name of an image.
 type ImageChange struct {
@@ -136,11 +170,20 @@ func (k *Kustomization) addChanges(field string, value any) {
 		k.NameSuffix, _ = value.(string)
 	case "commonlabels":
 		k.SelectorLabels = slices.AppendSeq(k.SelectorLabels, maps.Keys(mappingOf(value)))
+		k.LabelKeys = slices.AppendSeq(k.LabelKeys, maps.Keys(mappingOf(value)))
 	case "labels":
 		for _, entry := range listOf(value) {
 			k.addLabels(entry)
 		}
-	case "replacements", "vars", "transformers":
+	case "replacements":
+		for _, entry := range listOf(value) {
+			if file := stringAt(entry, "path"); file != "" {
+				k.ReplacementFiles = append(k.ReplacementFiles, file)
+			} else {
+				k.Replaced = append(k.Replaced, replacedBy(entry)...)
+			}
+		}
+	case "vars", "transformers":
 		k.Transforms = true
 	case "replicas":
 		k.Scaled = append(k.Scaled, stringsAt(value, "name")...)
@@ -158,6 +201,7 @@ func (k *Kustomization) addLabels(entry any) {
 	isSet := func(field string) bool { return slices.Contains(valuesAt(entry, field), any(true)) }
 	for _, pairs := range valuesAt(entry, "pairs") {
 		keys := maps.Keys(mappingOf(pairs))
+		k.LabelKeys = slices.AppendSeq(k.LabelKeys, keys)
 		switch {
 		case isSet("includeselectors") || valuesAt(entry, "fields") != nil:
 			k.SelectorLabels = slices.AppendSeq(k.SelectorLabels, keys)
@@ -180,7 +224,7 @@ func (k *Kustomization) addPatches(value any) {
 			}
 		}
 		for _, target := range valuesAt(entry, "target") {
-			patch.Target = &Target{Kind: stringAt(target, "kind"), Name: stringAt(target, "name")}
+			patch.Target = new(parseTarget(target))
 		}
 		k.Patches = append(k.Patches, patch)
 
