@@ -3,9 +3,11 @@ package validate
 import (
 	"bytes"
 	"strings"
+	"unicode"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/java"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -74,7 +76,7 @@ func redactLine(line java.Line) string {
 	}
 
 	// The keys of meta.properties are unknown as configurations, but they are not secret.
-	isSensitive := release.Sensitive(line.Key) && !metaprops.IsKey(line.Key)
+	isSensitive := release.Sensitive(line.Key) && !metaprops.IsKey(line.Key) && !isMistypedDuration(line)
 	if line.Comment || !isSensitive {
 		// Such a line can still contain a secret, as in a commented-out password.
 		return release.HideSecrets(toValidUTF8(line.Text))
@@ -90,6 +92,21 @@ func redactLine(line java.Line) string {
 
 	keyAndSeparator := line.Text[:len(line.Text)-len(value)]
 	return toValidUTF8(keyAndSeparator) + release.Redacted
+}
+
+// duration matches a number with an optional unit of time.
+var duration = text.LazyRegexp(`^-?\d{1,13} ?(ms|[smhdw]|(second|minute|hour|day|week)s?)?\s*$`)
+
+// isMistypedDuration reports whether a line sets a duration whose key lacks the unit or follows a byte
+// order mark. The key is unknown, but the line cannot have a secret, and the fix refers to its value.
+func isMistypedDuration(line java.Line) bool {
+	if line.Continued || !duration().Match(line.Value()) {
+		return false
+	}
+	visible := strings.TrimLeftFunc(line.Key, func(r rune) bool { return r > unicode.MaxASCII })
+	stem := strings.TrimSuffix(strings.TrimSuffix(visible, ".ms"), ".time")
+	_, isKey := release.ConfigKeyReleases(stem + ".ms")
+	return isKey && !release.Sensitive(stem+".ms")
 }
 
 // toValidUTF8 replaces invalid byte sequences with the Unicode replacement character.

@@ -146,6 +146,9 @@ func describeSetting(n *model.Node, key string) string {
 	if !n.IsSet(key) {
 		return key + " defaults to " + cmp.Or(n.KnownText(key), none)
 	}
+	if key == java.KeyHiddenByBOM(n.Source.Text) {
+		return key + " will be " + n.KnownText(key) + " once the byte order mark is removed"
+	}
 	return key + " is " + n.KnownText(key)
 }
 
