@@ -54,18 +54,18 @@ var (
 
 	// startupLine matches messages that Kafka logs only during a start, and in the same file as the
 	// end of the start.
-	startupLine = text.LazyRegexp(processStarted + `|Transition from SHUTDOWN to STARTING|` +
+	startupLine = lazyAlternatives(processStarted + `|Transition from SHUTDOWN to STARTING|` +
 		`\[(Broker|Controller)Server id=\d+\] Waiting for |` +
 		// A node that is stuck repeats these messages, so they also appear in the tail of its log.
 		`[Tt]he loader is still catching up|Unable to register the broker because`)
 
 	// storageError matches an I/O error for which Kafka takes a log directory offline.
-	storageError = text.LazyRegexp(`LogDirFailureChannel|KafkaStorageException|` +
+	storageError = lazyAlternatives(`LogDirFailureChannel|KafkaStorageException|` +
 		`Error while .* (in (log )?dir|(checkpoint|metadata) file) |No space left on device|` +
 		`Input/output error|Read-only file system|Disk error while|Failed to create or validate`)
 
 	// lastingError matches other errors that are logged once, and whose effect remains.
-	lastingError = text.LazyRegexp(`OutOfMemoryError|Too many open files|Uncaught exception in thread|` +
+	lastingError = lazyAlternatives(`OutOfMemoryError|Too many open files|Uncaught exception in thread|` +
 		`\]:? Error due to|Encountered metadata \w+ fault|` + failedCoordinator + `|` +
 		`Unexpected error occurred (while processing|during truncation)`)
 
@@ -74,10 +74,10 @@ var (
 
 	// invalidRequest matches the errors for a request that Kafka cannot parse. Any client or
 	// port scanner can cause them.
-	invalidRequest = text.LazyRegexp(`Closing socket for|Exception while processing request from`)
+	invalidRequest = lazyAlternatives(`Closing socket for|Exception while processing request from`)
 
 	// requestError matches an error that fails only one valid request.
-	requestError = text.LazyRegexp(`Unexpected error handling request|Error when handling request|` +
+	requestError = lazyAlternatives(`Unexpected error handling request|Error when handling request|` +
 		`Error processing \w+ (operation|with max)`)
 
 	// dirFailureExit matches the messages with which a broker exits after a log directory failed.
@@ -92,7 +92,7 @@ var (
 
 	// controllerMovedOn matches the events that make earlier errors of the active controller
 	// obsolete: a change of its state in the quorum, and the return of a fenced broker.
-	controllerMovedOn = text.LazyRegexp(transition + `|to unfence has been granted`)
+	controllerMovedOn = lazyAlternatives(transition + `|to unfence has been granted`)
 )
 
 // Phrases in Kafka's log messages.

@@ -1,7 +1,6 @@
 package explain
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -73,7 +72,7 @@ func (e entry) loggedTime() string {
 }
 
 // matches reports whether the line or one of the exceptions matches a pattern.
-func (e entry) matches(pattern *regexp.Regexp) bool {
+func (e entry) matches(pattern matcher) bool {
 	return pattern.MatchString(e.line) || slices.ContainsFunc(e.exceptions, pattern.MatchString)
 }
 

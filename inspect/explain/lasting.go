@@ -20,7 +20,7 @@ const failedCoordinator = `(?:Failed to load metadata|Error loading offsets) fro
 
 var (
 	// stoppedWork matches the messages after which some of a node's work stays undone until it restarts.
-	stoppedWork = text.LazyRegexp(`OutOfMemoryError|\) as uncleanable|kafka-log-cleaner-thread-\d+\]: Error due to|` +
+	stoppedWork = lazyAlternatives(`OutOfMemoryError|\) as uncleanable|kafka-log-cleaner-thread-\d+\]: Error due to|` +
 		failedCoordinator)
 
 	// expiredSegment captures the time of a deleted segment's last write, its largest timestamp and

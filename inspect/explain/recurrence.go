@@ -85,7 +85,7 @@ var (
 
 	// clientMistake matches the messages that are normal once, for example after a client has
 	// crashed, and that a broker's restart does not make recur.
-	clientMistake = text.LazyRegexp(`Completed rollback of ongoing transaction|smaller than the last seen epoch|` +
+	clientMistake = lazyAlternatives(`Completed rollback of ongoing transaction|smaller than the last seen epoch|` +
 		memberLoss)
 
 	// httpProbe matches the warning for an HTTP request, which is usually a health check.
@@ -94,7 +94,7 @@ var (
 	// peerUnavailable matches the messages about a node that is down, or whose name does not
 	// resolve while its container is replaced. "Connection to node 2 failed authentication" must not
 	// match, because that node has answered.
-	peerUnavailable = text.LazyRegexp(`could not be established|Error connecting to node|Connection to \S+ .*` +
+	peerUnavailable = lazyAlternatives(`could not be established|Error connecting to node|Connection to \S+ .*` +
 		`(\) failed\.|was disconnected)|Error (sending|in response for) fetch|` +
 		`Error when sending leader epoch request|timed out before|Unable to resolve address|` +
 		`Bootstrap broker .* disconnected`)

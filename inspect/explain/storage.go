@@ -17,7 +17,7 @@ type StorageFault struct {
 }
 
 var (
-	fullDisk     = text.LazyRegexp(`No space left on device|Disk quota exceeded`)
+	fullDisk     = lazyAlternatives(`No space left on device|Disk quota exceeded`)
 	absolutePath = text.LazyRegexp(`[\s'"(=](/[A-Za-z][\w./-]*)`)
 )
 
