@@ -57,6 +57,17 @@ func softenInGroup(nodes []*model.Node, opts Options, check func(copies []*model
 			continue
 		}
 
+		mayChange := false
+		for i, n := range nodes {
+			if isInDoubt(n) && !mustRecurIn(version, originalErrors[i]) {
+				mayChange = true
+				break
+			}
+		}
+		if !mayChange {
+			continue
+		}
+
 		alternatives := readNodes(sourcesWithVersion(nodes, version), opts)
 		check(alternatives)
 		for i, n := range nodes {
@@ -65,6 +76,18 @@ func softenInGroup(nodes []*model.Node, opts Options, check func(copies []*model
 			}
 		}
 	}
+}
+
+// mustRecurIn reports whether all errors of a node are invalid values that version rejects too.
+// [softenErrorsAbsentFrom] then has no effect, so the rules need not run: in that version, the node
+// has either the same errors, or a new error that may hide them.
+func mustRecurIn(version release.Release, errs []*model.Draft) bool {
+	for _, f := range errs {
+		if f.Origin != rules.KafkaRejects || !f.Node.Verdict.RejectsValueIn(version, f.Key) {
+			return false
+		}
+	}
+	return true
 }
 
 // isRuledOutByMigration reports whether the nodes are in a migration that version cannot perform. A

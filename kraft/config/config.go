@@ -107,6 +107,28 @@ type Verdict struct {
 	unknown []string // see Options.Unknown
 }
 
+// RejectsValueIn reports whether the value of key is invalid by itself, both in the version of v and
+// in another version. It is much faster than [Check], but returns false if only that could tell.
+func (v *Verdict) RejectsValueIn(version release.Release, key string) bool {
+	problem := v.ProblemOf(key)
+	if problem == nil || !problem.Single {
+		return false
+	}
+	if synonymOf[key] != "" {
+		return false // the version decides which of the two keys is reported
+	}
+	if _, hasProviders := v.Node.originals[providersKey]; hasProviders {
+		return false // the version decides which providers exist
+	}
+	value, isSet := v.Node.originals[key]
+	if !isSet {
+		return false
+	}
+
+	other := findInvalidValue(version, key, value)
+	return other != nil && other.Code == problem.Code
+}
+
 // ProblemOf returns the first problem with key, or nil if there is none.
 func (v *Verdict) ProblemOf(key string) *Problem {
 	for _, problem := range v.Problems {
