@@ -1,6 +1,9 @@
 package text
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Closest returns suggestions for input: up to five words that contain it or, if there are
 // none, the word with the smallest [Distance], provided that the distance is at most 3.
@@ -31,11 +34,17 @@ func Closest(input string, words []string) []string {
 
 // Distance returns the number of edits that turn a into b. An edit inserts, deletes or
 // replaces a byte, or swaps two adjacent bytes (optimal string alignment distance).
-func Distance(a, b string) int {
+func Distance(a, b string) int { return DistanceUpTo(a, b, max(len(a), len(b))) }
+
+// DistanceUpTo is like [Distance], but returns limit+1 as soon as the distance must exceed limit.
+func DistanceUpTo(a, b string, limit int) int {
 	// row[j] is the distance between a[:i] and b[:j]. Only the last three rows are kept.
-	twoAbove := make([]int, len(b)+1)
-	above := make([]int, len(b)+1)
-	row := make([]int, len(b)+1)
+	const usualLength = 64 // a constant capacity avoids an allocation
+	width := len(b) + 1
+	rows := append(make([]int, 0, 3*usualLength), make([]int, 3*width)...)
+	twoAbove := rows[:width]
+	above := rows[width : 2*width]
+	row := rows[2*width:]
 	for j := range row {
 		row[j] = j
 	}
@@ -60,6 +69,11 @@ func Distance(a, b string) int {
 				row[j] = min(row[j], twoAbove[j-2]+1)
 			}
 		}
+
+		// The minimum of a row is never below that of the previous row.
+		if slices.Min(row) > limit {
+			return limit + 1
+		}
 	}
-	return row[len(b)]
+	return min(row[len(b)], limit+1)
 }

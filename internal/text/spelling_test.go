@@ -24,6 +24,12 @@ func TestDistance(t *testing.T) {
 			t.Errorf("Distance(%q, %q) = %d, want %d", test.a, test.b, got, test.want)
 		}
 
+		for limit := range 5 {
+			if got, want := DistanceUpTo(test.a, test.b, limit), min(test.want, limit+1); got != want {
+				t.Errorf("DistanceUpTo(%q, %q, %d) = %d, want %d", test.a, test.b, limit, got, want)
+			}
+		}
+
 		// The distance is symmetric.
 		if got := Distance(test.b, test.a); got != test.want {
 			t.Errorf("Distance(%q, %q) = %d, want %d", test.b, test.a, got, test.want)

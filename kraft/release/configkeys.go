@@ -136,7 +136,7 @@ func IsReadOutsideConfigDef(name string) bool {
 // short name. A word with a meaning of its own is not a typo; see isOtherWord. The name may
 // also lack a word that adds no meaning, as in authorizer.class or metadata.dir.
 func SimilarConfigKey(r Release, name string) (string, bool) {
-	if key, found := closestConfigKey(r, name, differsInMeaning); found {
+	if key := similarKeys[r.Known()](name); key != "" {
 		return key, true
 	}
 	return completeConfigKey(r, name)
@@ -166,12 +166,26 @@ func completeConfigKey(r Release, name string) (string, bool) {
 // ResemblesConfigKey reports whether name is spelled almost like a key of r. Unlike
 // [SimilarConfigKey], it includes keys with another meaning, to which name must not be renamed.
 func ResemblesConfigKey(r Release, name string) bool {
-	_, found := closestConfigKey(r, name, func(_, _ string) bool { return false })
-	return found
+	return resemblingKeys[r.Known()](name) != ""
 }
 
-// closestConfigKey returns the key of r that is within the fewest edits of name and is not excluded.
-func closestConfigKey(r Release, name string, isExcluded func(normalized, key string) bool) (string, bool) {
+// The search is slow, and the nodes of a repository repeat the same unknown keys.
+var (
+	similarKeys    = memoizeClosestKeys(differsInMeaning)
+	resemblingKeys = memoizeClosestKeys(func(_, _ string) bool { return false })
+)
+
+// memoizeClosestKeys returns [closestConfigKey] for each known release.
+func memoizeClosestKeys(isExcluded func(normalized, key string) bool) (byRelease [len(lines)]func(string) string) {
+	for _, r := range All() {
+		byRelease[r] = text.Memoize(func(name string) string { return closestConfigKey(r, name, isExcluded) })
+	}
+	return byRelease
+}
+
+// closestConfigKey returns the key of r that is within the fewest edits of name and is not
+// excluded, or "" if there is none.
+func closestConfigKey(r Release, name string, isExcluded func(normalized, key string) bool) string {
 	const (
 		maxEdits     = 2
 		bytesPerEdit = 4 // a name must have this many bytes for each edit
@@ -192,7 +206,7 @@ func closestConfigKey(r Release, name string, isExcluded func(normalized, key st
 			allowedEdits = distance - 1 // a later candidate must be strictly closer
 		}
 	}
-	return best, best != ""
+	return best
 }
 
 // distinctWords has groups of words that are spelled alike, but mean different things, and of which
@@ -260,7 +274,7 @@ func editsTo(key, normalized string, limit int) (distance int, isClose bool) {
 	if lengthDiff := len(key) - len(normalized); lengthDiff > limit || lengthDiff < -limit {
 		return 0, false
 	}
-	distance = text.Distance(normalized, NormalizeName(key))
+	distance = text.DistanceUpTo(normalized, NormalizeName(key), limit)
 	return distance, distance <= limit
 }
 

@@ -3,7 +3,8 @@ package release
 import (
 	"slices"
 	"strings"
-	"sync"
+
+	"github.com/kraftctl/kraftctl/internal/text"
 )
 
 // Redacted is printed in place of a secret. Kafka's RecordRedactor uses the same text.
@@ -23,24 +24,13 @@ var secretWords = []string{
 //
 // Unlike in Kafka, an obvious misspelling of a name that is not secret, such as
 // num.netwrok.threads, is not sensitive. This helps users to find the typo.
-func Sensitive(name string) bool {
-	const maxCachedNames = 1000
+func Sensitive(name string) bool { return cachedSensitive(name) }
 
-	sensitiveCache.Lock()
-	defer sensitiveCache.Unlock()
-	if secret, ok := sensitiveCache.secret[name]; ok {
-		return secret
-	}
-
-	secret := isSensitive(name)
-
-	// A full cache starts over. The name is cloned because it may be part of a large string.
-	if sensitiveCache.secret == nil || len(sensitiveCache.secret) >= maxCachedNames {
-		sensitiveCache.secret = map[string]bool{}
-	}
-	sensitiveCache.secret[strings.Clone(name)] = secret
-	return secret
-}
+// A log or a repository repeats the same names.
+var (
+	cachedSensitive   = text.Memoize(isSensitive)
+	cachedLooksSecret = text.Memoize(looksSecret)
+)
 
 // isSensitive is [Sensitive] without the cache.
 func isSensitive(name string) bool {
@@ -60,16 +50,13 @@ func isSensitive(name string) bool {
 	return !isTypoOf(name, isNotPassword)
 }
 
-// sensitiveCache holds recent results of [Sensitive], because a log repeats the same names.
-var sensitiveCache struct {
-	sync.Mutex
-	secret map[string]bool
-}
-
 // LooksSecret reports whether name is a known secret, or is unknown and resembles the
 // name of a secret. It is a heuristic. Use [Sensitive] to decide whether a configuration
 // value may be printed.
-func LooksSecret(name string) bool {
+func LooksSecret(name string) bool { return cachedLooksSecret(name) }
+
+// looksSecret is [LooksSecret] without the cache.
+func looksSecret(name string) bool {
 	if known, secret := classifyConfig(name); known {
 		return secret
 	}

@@ -147,7 +147,7 @@ func findBrokerKeyOfTopicConfig(r release.Release, name string) (string, bool) {
 		if key.Name == name {
 			return "", false // only the case or the separators are wrong
 		}
-		if slices.Contains(strings.Fields(key.Topic), topicConfig) {
+		if strings.Contains(key.Topic, topicConfig) && slices.Contains(strings.Fields(key.Topic), topicConfig) {
 			synonyms = append(synonyms, key.Name)
 		}
 	}
