@@ -15,6 +15,12 @@ func TestNodeCostLimitsUnknownKeys(t *testing.T) {
 	}{
 		{line: "listener.name.l%d.ssl.protocol=TLS\n", lines: 90, files: 2000, fits: true},
 		{line: "plugin.setting%d=1\n", lines: 50, files: 1000, fits: true},
+		{line: "confluent.metadata.server.option%d=a\n", lines: 170, files: 600, fits: true},
+		{line: "listener.name.l%d.ssl.protocol=TLS\n", lines: 170, files: 600, fits: true},
+		{line: "confluent.metadata.server.option%d=a\n", lines: 170, files: 1000},
+		{line: "nun.io.threads%d=1\n", lines: 10, files: 8000},
+		{line: "KAFKA_OPTION%d=1\n", lines: 170, files: 600},
+		{line: "listener.name.l%d.ssl.protocol=\"TLS\"\n", lines: 170, files: 600},
 		{line: "num.io.threads%d=1\n", lines: 90, files: 2000},
 		{line: "num.io.threads=%d\n", lines: 90, files: 2000},
 		{line: "plugin.setting%d=1\n", lines: 25_000, files: 1},
