@@ -7,7 +7,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
-	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -38,21 +37,22 @@ func (n *Node) listItems(key string) []listItem {
 	return items
 }
 
-// commaPattern matches a comma with the white space around it. It is \s*,\s* with Java's
-// definition of \s, which includes the vertical tab.
-var commaPattern = text.LazyRegexp(`[ \t-\r]*,[ \t-\r]*`)
+// javaSpace has the characters of \s in Java, which include the vertical tab.
+const javaSpace = " \t\n\v\f\r"
 
-// splitOnCommas splits a value as ConfigDef splits a LIST. It keeps empty items.
+// splitOnCommas splits a value as ConfigDef splits a LIST, at \s*,\s*. It keeps empty items.
 func splitOnCommas(value string) []listItem {
-	var items []listItem
-	start := 0
-	for _, comma := range commaPattern().FindAllStringIndex(value, -1) {
-		commaStart := comma[0]
-		commaEnd := comma[1]
-		items = append(items, listItem{text: value[start:commaStart], offset: start})
-		start = commaEnd
+	items := make([]listItem, 0, strings.Count(value, ",")+1)
+	rest := value
+	for {
+		offset := len(value) - len(rest)
+		item, after, hasComma := strings.Cut(rest, ",")
+		if !hasComma {
+			return append(items, listItem{text: item, offset: offset})
+		}
+		items = append(items, listItem{text: strings.TrimRight(item, javaSpace), offset: offset})
+		rest = strings.TrimLeft(after, javaSpace)
 	}
-	return append(items, listItem{text: value[start:], offset: start})
 }
 
 // itemTexts returns the text of each item. The result is never nil.
