@@ -6,6 +6,7 @@ package images
 import (
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/deployfile/keyval"
 )
@@ -28,12 +29,33 @@ func CutJoinedSecret(name, value string) (kept string, isJoined bool) {
 		return kept, release.AssignsSecret(value)
 	}
 
-	key := ScriptKey(strings.TrimPrefix(name, BitnamiFamily.Prefix))
-	if release.IsUnknownConfigKey(key) {
+	key := knownKeyOf(name)
+	if key == "" {
 		return release.CutJoinedVariable(value)
 	}
 
 	// The image does not escape the value, so a line break in it starts another property.
-	hidden, mistakes := release.HideJoinedSecrets([]byte(key + "=" + value))
-	return strings.TrimPrefix(string(hidden), key+"="), len(mistakes) > 0
+	property := cutProperty(key + "=" + value)
+	return strings.TrimPrefix(property.kept, key+"="), property.isJoined
 }
+
+// knownKeyOf returns the key of Kafka that a variable sets, or "" if there is none.
+var knownKeyOf = text.Memoize(func(variable string) string {
+	key := ScriptKey(strings.TrimPrefix(variable, BitnamiFamily.Prefix))
+	if release.IsUnknownConfigKey(key) {
+		return ""
+	}
+	return key
+})
+
+// cutText is a text without its joined secrets.
+type cutText struct {
+	kept     string
+	isJoined bool
+}
+
+// cutProperty applies [release.HideJoinedSecrets] to a line, which many nodes usually repeat.
+var cutProperty = text.Memoize(func(line string) cutText {
+	hidden, mistakes := release.HideJoinedSecrets([]byte(line))
+	return cutText{kept: string(hidden), isJoined: len(mistakes) > 0}
+})
