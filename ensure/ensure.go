@@ -63,7 +63,8 @@ const (
 	lockPause    = 100 * time.Millisecond
 
 	// queryInterval is the pause between two queries of the controllers.
-	queryInterval = time.Second
+	queryInterval     = time.Second
+	slowQueryInterval = 3 * time.Second // see pauseAfter
 
 	// fencingTimeout is how long running controllers may take to fence a stopped broker.
 	// broker.session.timeout.ms is 9 seconds by default.

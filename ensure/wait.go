@@ -102,7 +102,9 @@ func (r *Request) repeatWhileWaiting(
 	hasNotedReplicas := false
 	for isFirstQuery := true; ; isFirstQuery = false {
 		decision := decide()
-		if r.Env.Now().Sub(started) >= r.timeoutFor(cluster, decision) {
+		waited := r.Env.Now().Sub(started)
+		timeout := r.timeoutFor(cluster, decision)
+		if waited >= timeout {
 			return decision
 		}
 
@@ -113,10 +115,18 @@ func (r *Request) repeatWhileWaiting(
 			r.noteWaitingForReplicas(nodeTitle, decision.AwaitedBrokers)
 			hasNotedReplicas = true
 		}
-		if r.Env.Sleep(ctx, queryInterval) != nil {
+		if r.Env.Sleep(ctx, pauseAfter(waited, timeout)) != nil {
 			return decision
 		}
 	}
+}
+
+// pauseAfter returns the pause before the next query. A long wait queries less often, except near its end.
+func pauseAfter(waited, timeout time.Duration) time.Duration {
+	if waited < fencingTimeout || timeout-waited < slowQueryInterval {
+		return queryInterval
+	}
+	return slowQueryInterval
 }
 
 // timeoutFor returns how long after the first query a decision is still worth repeating.

@@ -13,9 +13,9 @@ import (
 )
 
 // Follow prints the selected files of log like [Run], and then prints the records that a
-// node appends, including those in new segments. It polls at the given interval until ctx
-// is done or the limit is reached. Each file is closed once it has been printed, because
-// the node may delete it.
+// node appends, including those in new segments. It polls at the given interval, or less
+// often while the log is idle, until ctx is done or the limit is reached. Each file is closed
+// once it has been printed, because the node may delete it.
 func Follow(ctx context.Context, log *metalog.Log, opts Options, interval time.Duration, sink Sink) error {
 	d := &dumper{opts: opts, Sink: sink}
 
@@ -106,6 +106,7 @@ func (d *dumper) pollSegment(
 	// The first pass only flushes the heading, because the range is still empty. The second
 	// pass prints the backlog, which is the records that the segment already contains.
 	const backlogPass = 2
+	idlePolls := 0
 	for pass := 1; ; pass++ {
 		if err := metalog.Print(d.preparePrinters(), chunks.Next); err != nil {
 			return nil, err
@@ -135,6 +136,7 @@ func (d *dumper) pollSegment(
 			return nil, err
 		}
 		if hasMore {
+			idlePolls = 0
 			continue
 		}
 
@@ -142,10 +144,18 @@ func (d *dumper) pollSegment(
 			d.finishFile(f, chunks)
 			return listing, nil
 		}
-		if isCanceled := sleep(ctx, interval); isCanceled {
+		if isCanceled := sleep(ctx, pauseAfter(idlePolls, interval)); isCanceled {
 			return nil, nil
 		}
+		idlePolls++
 	}
+}
+
+// pauseAfter returns the pause that follows a number of consecutive polls without a new record. Each
+// poll lists the directory, which adds up while a node is stopped for hours.
+func pauseAfter(idlePolls int, interval time.Duration) time.Duration {
+	const pollsPerStep, maxFactor = 10, 5
+	return interval * time.Duration(min(1+idlePolls/pollsPerStep, maxFactor))
 }
 
 // lastSegment returns the last segment of log, or false if log has no segments.

@@ -28,7 +28,7 @@ const (
 
 	// minGuardInterval is so short that the process allocates only a few megabytes between two checks.
 	minGuardInterval = 5 * time.Millisecond
-	maxGuardInterval = time.Second
+	maxGuardInterval = 3 * time.Second
 
 	// maxGrowthPerSecond is more than the bytes that a process can fill with decoded records in a second.
 	maxGrowthPerSecond = 2 << 30
