@@ -70,7 +70,7 @@ func TestCompressedLog(t *testing.T) {
 		{
 			name:     "long array",
 			files:    compressedLog(1, endlessEndpoints),
-			wantCode: 1,
+			wantCode: 4,
 			want:     "the record exceeds the limit of 100000 array elements",
 		},
 	}

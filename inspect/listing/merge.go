@@ -1,5 +1,7 @@
 package listing
 
+import "cmp"
+
 // This file merges the summaries of the chunks of a file. Chunks are merged in file order.
 
 // mergeBatches adds the offsets, times, counts and epochs of the next chunk to total.
@@ -25,6 +27,10 @@ func mergeBatches(total, chunk *Summary) {
 // mergeProblems adds the corrupt regions and extensions of the next chunk to total.
 func mergeProblems(total, chunk *Summary) {
 	for _, damage := range chunk.Damage {
+		if err := damage.LimitError(); err != nil {
+			total.limitErr = cmp.Or(total.limitErr, err)
+			continue
+		}
 		// An incomplete last batch is normal while the node is writing, so it is not corruption.
 		if damage.Tail {
 			total.Tail = damage

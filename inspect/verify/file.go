@@ -152,7 +152,8 @@ type File struct {
 	// ReadErr is set if a file without records could not be read, as opposed to parsed.
 	ReadErr error `json:"-"`
 
-	isAheadOfSegment bool // an index of the last segment shows that the segment may lack its end
+	limitErr         error // see [Report.LimitError]
+	isAheadOfSegment bool  // an index of the last segment shows that the segment may lack its end
 }
 
 // Contents summarizes the records of a file.

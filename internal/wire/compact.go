@@ -5,6 +5,7 @@ package wire
 
 import (
 	"encoding/binary"
+	"errors"
 	"math"
 	"unsafe"
 )
@@ -88,11 +89,14 @@ func (r *Reader) NullCount(field string) int {
 // take a hundred times its encoded size in memory. Kafka's longest arrays list a partition's replicas.
 const MaxElements = 100_000
 
+// ErrLimit is wrapped by the error for input that may be valid, but is too large for kraftctl.
+var ErrLimit = errors.New("exceeds the limit")
+
 // addElements counts n elements that begin at pos, and reports whether they are within [MaxElements].
 func (r *Reader) addElements(n, pos int, field string) bool {
 	r.elements += n
 	if r.elements > MaxElements {
-		r.fail(pos, field, "the record exceeds the limit of %d array elements and tagged fields", MaxElements)
+		r.fail(pos, field, "the record %w of %d array elements and tagged fields", ErrLimit, MaxElements)
 		return false
 	}
 	return true

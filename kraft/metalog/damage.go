@@ -3,6 +3,9 @@ package metalog
 import (
 	"errors"
 	"fmt"
+	"io/fs"
+
+	"github.com/kraftctl/kraftctl/internal/wire"
 )
 
 // DamageKind classifies a [Damage]. Its values appear in JSON output.
@@ -119,6 +122,21 @@ func (d *Damage) HasWrongOffset() bool {
 	return d.Kind == Gap || d.Kind == Overlap || d.Kind == BadOffset
 }
 
+// LimitError returns an error if d is only a batch that is too large for kraftctl to decode, and nil
+// otherwise. Kafka may load such a batch, so the error is that of a failed read, and is no [Damage].
+func (d *Damage) LimitError() error {
+	if !errors.Is(d.Err, wire.ErrLimit) {
+		return nil
+	}
+	return tooLargeError(d.File, d.Position, errors.Unwrap(d.Err)) // see [Batch.Undecodable]
+}
+
+// tooLargeError returns the error for the batch at pos, which exceeds the limit that cause names.
+func tooLargeError(path string, pos int64, cause error) error {
+	err := fmt.Errorf("the record batch at byte %d is too large for kraftctl, but may be valid: %w", pos, cause)
+	return &fs.PathError{Op: "read", Path: path, Err: err}
+}
+
 // IsMissingEnd reports whether d is the result of [Log.MissingEnd]. The records before it are intact.
 func (d *Damage) IsMissingEnd() bool { return d.endNote != "" }
 
@@ -139,6 +157,9 @@ func (d *Damage) Describe() string {
 		return fmt.Sprintf("file %s belongs to a history that the log has replaced: %v", d.File, d.Err)
 	}
 
+	if err := d.LimitError(); err != nil {
+		return "cannot " + err.Error()
+	}
 	if d.IsMissingEnd() {
 		return d.missingOffsets() + " " + d.endNote
 	}

@@ -78,6 +78,35 @@ func TestLargeTopicBatch(t *testing.T) {
 	}
 }
 
+// TestMetadataBatchOverLimit checks that a batch of over 32 MiB is damage only if its CRC is wrong.
+func TestMetadataBatchOverLimit(t *testing.T) {
+	large := padBatch(1, 33<<20)
+	for _, after := range [][]byte{nil, encodeBatch(2, 1, 1)} {
+		for _, isCorrupt := range []bool{false, true} {
+			segment := slices.Concat(encodeBatch(0, 1, 1), large, after)
+			if isCorrupt {
+				segment[len(large)/2] = 1
+			}
+			name := metalog.SegmentName(0)
+			file, err := metalog.OpenFile(fstest.MapFS{name: {Data: segment}}, name, name)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			var errs []error
+			for _, err := range file.Batches(0) {
+				errs = append(errs, err)
+			}
+			err = errors.Join(errs...)
+			_, isDamage := errors.AsType[*metalog.Damage](err)
+			if isDamage != isCorrupt || fsx.IsTooLarge(err) == isCorrupt {
+				t.Errorf("corrupt: %t, %d later bytes: got %v, want damage only if corrupt, or else the limit",
+					isCorrupt, len(after), err)
+			}
+		}
+	}
+}
+
 // TestTopicBatchOverLimit checks that a batch that is too large to read does not count as damage.
 func TestTopicBatchOverLimit(t *testing.T) {
 	const size = metalog.MaxTopicDataSize + 1

@@ -13,6 +13,8 @@ import (
 	"github.com/klauspost/compress/snappy/xerial"
 	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
+
+	"github.com/kraftctl/kraftctl/internal/wire"
 )
 
 // Compression is the codec of a batch, stored in the low three bits of its attributes.
@@ -93,11 +95,20 @@ func (d *Decompressor) Decompress(c Compression, src []byte) ([]byte, error) {
 	err := d.decompress(c, src, limit)
 	switch {
 	case errors.Is(err, errLimit):
-		return nil, fmt.Errorf("byte %d: records decompress to more than %d bytes", HeaderSize, limit)
+		return nil, fmt.Errorf("the decompressed batch %w of %s", wire.ErrLimit, formatLimit(limit))
 	case err != nil:
 		return nil, fmt.Errorf("byte %d: cannot decompress the records: %w", HeaderSize, err)
 	}
 	return d.out.Bytes(), nil
+}
+
+// formatLimit returns a size in MiB, or in bytes if that would need a fraction.
+func formatLimit(limit int) string {
+	const mib = 1 << 20
+	if limit%mib == 0 {
+		return fmt.Sprintf("%d MiB", limit/mib)
+	}
+	return fmt.Sprintf("%d bytes", limit)
 }
 
 // decompress writes the content of src to d.out. It returns errLimit if that content has more

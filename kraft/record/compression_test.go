@@ -31,7 +31,7 @@ func TestDecompressionLimit(t *testing.T) {
 		t.Run(c.String(), func(t *testing.T) {
 			bomb := compressRecord(c, zeros)
 			d := record.Decompressor{Limit: limit}
-			const want = "decompress to more than 1048576"
+			const want = "exceeds the limit of 1 MiB"
 			if _, err := d.Decompress(c, bomb); !errorContains(err, want) {
 				t.Errorf("Decompress of %d bytes: error = %v, want %q", len(bomb), err, want)
 			}

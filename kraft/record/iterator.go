@@ -118,7 +118,7 @@ func (it *Iterator) read() error {
 		return it.errorf("invalid header count %d", headerCount)
 	}
 	if headerCount > wire.MaxElements {
-		return it.errorf("the record exceeds the limit of %d headers", wire.MaxElements)
+		return it.errorf("the record %w of %d headers", wire.ErrLimit, wire.MaxElements)
 	}
 	for range headerCount {
 		if rd.Failed() {

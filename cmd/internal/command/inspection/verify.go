@@ -73,7 +73,11 @@ func runVerify(app *cli.App, paths []string, quiet bool) error {
 			report.Add(result)
 		}
 		for _, log := range target.Logs {
-			report.Add(load.Verify(log))
+			result := load.Verify(log)
+			if err := result.LimitError(); err != nil {
+				return err
+			}
+			report.Add(result)
 			report.Replay(log)
 		}
 	}
