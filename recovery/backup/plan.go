@@ -169,8 +169,8 @@ func hasNoOpRecord(log *metalog.Log) bool {
 		return false
 	}
 	span := metalog.Span{From: log.Segments[0].Offset, To: metalog.End, Known: true}
-	for record := range log.Records(span, metalog.SkipNoOps()) {
-		if _, isNoOp := record.Record.(*metadata.NoOpRecord); isNoOp {
+	for record, err := range log.Records(span, metalog.SkipNoOps()) {
+		if _, isNoOp := record.Record.(*metadata.NoOpRecord); isNoOp && err == nil {
 			return true
 		}
 	}

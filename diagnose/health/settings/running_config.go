@@ -125,7 +125,7 @@ func overriddenMinISRFix(p *check.Pass, n *check.Node) finding.Fix {
 	if !isValid {
 		return finding.Fixf("Correct %s in the configuration file.", facts.MinISR)
 	}
-	return restoreMinISRFix(p, n.NodeID, n.Facts.RunningConfig.Value[facts.MinISR], int64(inFile))
+	return restoreMinISRFix(p, n.NodeID, n.Facts.RunningConfig.Value[facts.MinISR], inFile)
 }
 
 // restoreMinISRFix returns the steps that set the dynamic min.insync.replicas to the value in the file.

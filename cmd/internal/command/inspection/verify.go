@@ -109,7 +109,7 @@ func requireMetadataLog(targets []source.Target) error {
 			if log.IsTopic {
 				continue
 			}
-			if end, err := log.End(); err != nil || end.Offset > 0 {
+			if mayHaveRecords(log) {
 				return nil
 			}
 			if withReplicas == "" && hasReplicas(target.Src.FS, log) {
@@ -123,6 +123,12 @@ func requireMetadataLog(targets []source.Target) error {
 	return cli.UsageError(fmt.Errorf("%s has replicas, but no metadata log with records was found", withReplicas),
 		"also pass the node's metadata.log.dir (by default the first entry of log.dirs); if "+metalog.PartitionDir+
 			" is missing there, run 'kraftctl doctor' on the node's configuration file before you start the node")
+}
+
+// mayHaveRecords reports whether log has records or cannot be read. The report already has the read error.
+func mayHaveRecords(log *metalog.Log) bool {
+	end, err := log.End()
+	return err != nil || end.Offset > 0
 }
 
 // hasReplicas reports whether the log directory of log has the directory of a topic's partition.
