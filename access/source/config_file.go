@@ -302,7 +302,7 @@ func (c *ConfigFile) Lint(version release.Release, overrides []config.Property, 
 
 // unreadableConfig returns the error for a configuration that cannot be opened or read.
 func unreadableConfig(err error) error {
-	hint := "pass the path of the node's server.properties to --config"
+	hint := "pass the path of the node's server.properties"
 	if errors.Is(err, fs.ErrPermission) {
 		hint = fsx.PermissionHintFor(err)
 	}
