@@ -105,7 +105,7 @@ func NewPage(t *Timeline, incident *Incident) (*Page, error) {
 func (t *Timeline) newText() *timelineText {
 	page := &timelineText{ClusterID: t.ClusterID, Copies: t.Copies, Histories: t.Histories, Notes: t.allNotes()}
 	if outages, omitted := t.Outages(); len(outages) > 0 {
-		page.Impact = summarize(outages, omitted)
+		page.Impact = summarize(t)
 		page.OutageTitle = outageTitle(len(outages), omitted)
 		page.OutageHeadings = outageHeadings
 		page.OutageNotes = explainStarts(outages)

@@ -62,8 +62,9 @@ func (g outageGroup) hasEnded() bool {
 	return !slices.ContainsFunc(g.outages, func(o *Outage) bool { return o.Outcome == NotEnded })
 }
 
-// summarize returns the impact of outages. omitted is the number of shorter outages that were not kept.
-func summarize(outages []*Outage, omitted int) *impact {
+// summarize returns the impact of the outages of t. Call it after the events have been read.
+func summarize(t *Timeline) *impact {
+	outages, omitted := t.Outages()
 	result := new(impact)
 	gaps := sliceutil.Filter(outages, func(o *Outage) bool { return o.Kind == QuorumLeaderless })
 	if len(gaps) > 0 {
@@ -71,7 +72,11 @@ func summarize(outages []*Outage, omitted int) *impact {
 			newOutageGroup("", gaps).describeDuration(), text.Count(len(gaps), "gap"))
 	}
 
-	result.Topics = summarizeTopics(sliceutil.Filter(outages, func(o *Outage) bool { return len(o.partitions) > 0 }))
+	ofPartitions := sliceutil.Filter(outages, func(o *Outage) bool { return len(o.partitions) > 0 })
+	result.Topics = summarizeTopics(ofPartitions)
+	if t.HasUnknownMinISR() {
+		result.Topics.Title = "At least " + result.Topics.Title
+	}
 	result.Faults = summarizeFaults(sliceutil.Reject(outages, func(o *Outage) bool { return o.Kind == BrokerFenced }))
 	if omitted > 0 {
 		result.Faults.Title += fmt.Sprintf(" (all totals omit the %s)", text.Count(omitted, "shortest outage"))

@@ -75,6 +75,16 @@ func TestPartitionsShareAnOutageOnlyWithTheSameStartAndEnd(t *testing.T) {
 		"partition ledger-3 was offline")
 }
 
+func TestTopicCountIsLowerBoundWithoutMinISR(t *testing.T) {
+	node := newLedger(2).Append(epoch1, changeLedger(0, image.NoLeader))
+	text := renderText(t, readEvents(t, timeline.DefaultOptions(), node.Log(t)), 0)
+	checkContains(t, text, "# 1 topic had partitions")
+
+	node.Append(epoch1, changeLedger(1, 1, 1))
+	text = renderText(t, readEvents(t, timeline.DefaultOptions(), node.Log(t)), 0)
+	checkContains(t, text, "# At least 1 topic had partitions")
+}
+
 func TestUnknownMinISRIsNotAssumed(t *testing.T) {
 	const note = "the log does not show min.insync.replicas for topic ledger"
 	node := newLedger(1)
