@@ -17,6 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/release"
 )
 
@@ -201,9 +202,11 @@ func readSettings(opener *source.Opener, name string) (*config.Node, error) {
 
 // ConfigureTimeline sets the options that are not in the metadata log. It reads them from the configuration
 // files among paths, and from configFile unless that is empty. For a running cluster, the brokers are queried
-// when a value is needed.
-func ConfigureTimeline(env Env, opts *timeline.Options, paths []string, configFile string) error {
-	paths, files := source.SplitNodeConfigs(paths)
+// when a value is needed. targets has the opened form of each path.
+func ConfigureTimeline(
+	opener *source.Opener, opts *timeline.Options, paths []string, targets []source.Target, configFile string,
+) error {
+	_, files := source.SplitNodeConfigs(paths)
 	if configFile != "" {
 		files = append(files, configFile)
 	}
@@ -211,7 +214,7 @@ func ConfigureTimeline(env Env, opts *timeline.Options, paths []string, configFi
 	values := map[int32]map[string]string{}
 	hasControllerTimeout := false
 	for _, name := range files {
-		node, err := readSettings(env.Opener, name)
+		node, err := readSettings(opener, name)
 		if err != nil {
 			return err
 		}
@@ -228,8 +231,13 @@ func ConfigureTimeline(env Env, opts *timeline.Options, paths []string, configFi
 		}
 	}
 
-	if i := slices.IndexFunc(paths, source.IsCluster); i >= 0 && len(values) == 0 {
-		opts.QueryBrokers = func() map[int32]map[string]string { return queryStaticValues(env, paths[i]) }
+	for i, target := range targets {
+		if len(values) == 0 && source.IsCluster(paths[i]) {
+			opts.QueryBrokers = func() map[int32]map[string]string {
+				return queryStaticValues(opener, paths[i], target)
+			}
+			break
+		}
 	}
 	opts.Static.UseBrokerValues(values)
 	return nil
@@ -237,16 +245,22 @@ func ConfigureTimeline(env Env, opts *timeline.Options, paths []string, configFi
 
 // queryStaticValues returns the settings of the running brokers, unless the metadata has [facts.MinISR]. If
 // that fails, the value remains unknown, and the timeline reports any problem of the log itself.
-func queryStaticValues(env Env, address string) map[int32]map[string]string {
-	env.Report = func(string, ...any) {}
-	loader, img, err := Load(env, address, Request{SkipPartitions: true})
-	if err != nil || !loader.Target.IsLeaderLog() || !facts.LacksMinISR(img) {
+func queryStaticValues(opener *source.Opener, address string, target source.Target) map[int32]map[string]string {
+	if !target.IsLeaderLog() {
 		return nil
 	}
-	status, err := DescribeQuorum(env.Opener, address)
+
+	// Only the latest state has the present addresses. The open log need not be located again.
+	states := image.States{Log: target.Logs[0]}
+	states.Skip = metadata.IsValidPartitionRecord
+	img, err := states.Before(image.End)
+	if err != nil || !facts.LacksMinISR(img) {
+		return nil
+	}
+	status, err := DescribeQuorum(opener, address)
 	if err != nil {
 		return nil
 	}
-	values, _ := QueryBrokerValues(env.Opener, address, img, status)
+	values, _ := QueryBrokerValues(opener, address, img, status)
 	return values
 }

@@ -209,7 +209,8 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 	if err := selectTopicByID(logs, flags.topic, &flags.Options); err != nil {
 		return err
 	}
-	if err := clusterstate.ConfigureTimeline(clusterStateEnv(app), &flags.Options, paths, flags.config); err != nil {
+	err = clusterstate.ConfigureTimeline(app.Opener, &flags.Options, paths, targets.List, flags.config)
+	if err != nil {
 		return err
 	}
 
