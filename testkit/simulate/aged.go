@@ -25,10 +25,12 @@ const (
 )
 
 const (
-	agedBrokers    = 6
 	agedNewTopics  = 20  // the number of topics by which the cluster can grow
 	noOpsPerChange = 600 // a change about every 5 minutes
 )
+
+// AgedBrokers is the number of brokers in the log of [WriteAged]. Their IDs start at 0.
+const AgedBrokers = 6
 
 // AgedOptions describe the metadata log that [WriteAged] generates.
 type AgedOptions struct {
@@ -50,7 +52,7 @@ func WriteAged(out string, aged AgedOptions) error {
 		return fmt.Errorf("invalid number of partitions %d: must be at least 1", aged.Partitions)
 	}
 
-	opts := Options{SegmentSize: agedSegmentBytes, Seed: aged.Seed, Partitions: aged.Partitions, Brokers: agedBrokers}
+	opts := Options{SegmentSize: agedSegmentBytes, Seed: aged.Seed, Partitions: aged.Partitions, Brokers: AgedBrokers}
 	log := newLogWriter(out, opts)
 	if err := os.MkdirAll(log.dir, 0o750); err != nil {
 		return err

@@ -192,6 +192,13 @@ func (c *cluster) bootstrapLarge(brokerCount, partitionCount int) {
 	c.maxTopics = len(c.topics)
 }
 
+const brokerPort = 9092
+
+func brokerHost(id int32) string { return fmt.Sprintf("broker-%d.example.org", id) }
+
+// BrokerAddress returns the HOST:PORT that a broker has registered in a generated log.
+func BrokerAddress(id int32) string { return fmt.Sprintf("%s:%d", brokerHost(id), brokerPort) }
+
 // registerBroker registers a broker as fenced, and unfences it shortly afterward.
 func (c *cluster) registerBroker(id int32) {
 	const (
@@ -207,7 +214,7 @@ func (c *cluster) registerBroker(id int32) {
 		Fenced:        true,
 		Rack:          metadata.Str(fmt.Sprintf("rack-%d", id%rackCount)),
 		EndPoints: []metadata.BrokerEndpoint{
-			{Name: "PLAINTEXT", Host: fmt.Sprintf("broker-%d.example.org", id), Port: 9092},
+			{Name: "PLAINTEXT", Host: brokerHost(id), Port: brokerPort},
 		},
 		Features: []metadata.BrokerFeature{
 			{Name: "metadata.version", MinSupportedVersion: minMetadataVersion, MaxSupportedVersion: metadataVersion},

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
@@ -24,6 +25,16 @@ const (
 	minutesAgo = "END-15m"
 	hoursAgo   = "END-2h"
 )
+
+// redirectBrokers returns the flags that send the queries for the brokers of the aged log to the simulated
+// controller, which rejects them. Their registered host names would lead to other machines.
+func redirectBrokers() string {
+	var flags strings.Builder
+	for id := range int32(simulate.AgedBrokers) {
+		fmt.Fprintf(&flags, " --resolve %s=%s", simulate.BrokerAddress(id), controllerAddress)
+	}
+	return flags.String()
+}
 
 // controller is the listener of a simulated controller. It counts the traffic to its clients.
 type controller struct {

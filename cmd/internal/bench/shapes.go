@@ -102,7 +102,10 @@ var shapes = []shape{
 			{args: "inspect dump " + controllerArgument + " --tail 20"},
 			{args: "inspect dump " + controllerArgument + " --from 2330000"}, // the last hours of the full size
 			{args: "inspect dump " + controllerArgument + " --from " + hoursAgo},
-			{args: "inspect timeline " + controllerArgument + " --from " + minutesAgo},
+			{
+				label: "`inspect timeline " + controllerArgument + " --from " + minutesAgo + "`",
+				args:  "inspect timeline " + controllerArgument + " --from " + minutesAgo + redirectBrokers(),
+			},
 			{args: "inspect diff " + controllerArgument + " --from " + minutesAgo},
 			{args: "inspect topics " + controllerArgument + " --at " + minutesAgo},
 			{args: "inspect controllers " + controllerArgument},
