@@ -139,7 +139,10 @@ var Table = []Key{
 	{"droppedFields", Texts, "the unknown tagged fields that the recovered metadata will lack"},
 	{"dropsTail", Bool, "whether a recovery drops readable metadata records that follow a corrupt batch"},
 	{"dryRun", Bool, "whether --dry-run was set, so that nothing was written"},
-	{"durationMs", Number, "the length of an outage; estimated, or a lower bound if it began earlier or has no endTime"},
+	{
+		"durationMs", Number,
+		"the length of an outage; estimated, or a lower bound if it began earlier or has no endTime",
+	},
 	{"earlierTopics", Objects, "the deleted topics whose names the selected topics have reused"},
 	{"effect", Text, "the resulting effect"},
 	{"electable", Bool, "whether enough voters survive to elect a leader"},
