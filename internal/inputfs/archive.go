@@ -54,9 +54,6 @@ func (s *Source) initArchive() tree {
 	return files
 }
 
-// tarBlockSize is the unit of a tar archive, in bytes.
-const tarBlockSize = 512
-
 // openTar lists a tar archive. Regular files are read in place, and sparse files are
 // unpacked when they are first opened.
 func (s *Source) openTar(archive Content) error {
@@ -64,31 +61,14 @@ func (s *Source) openTar(archive Content) error {
 	section := archive.Reader()
 	r := tar.NewReader(terminatedReader{section})
 
-	var end int64 // of the previous entry, without its padding
 	for number := 1; ; number++ {
 		header, err := r.Next()
 		if errors.Is(err, io.EOF) {
-			// The reader also accepts an archive that was cut between two entries, which lacks the
-			// final blocks of zeros.
-			if archive.Size-end < tarBlockSize {
-				return s.unpackError(io.ErrUnexpectedEOF)
-			}
 			return nil
 		}
 		if err != nil {
 			return s.unpackError(err)
 		}
-
-		// The tar reader has consumed exactly the headers, so the content starts here.
-		start, err := section.Seek(0, io.SeekCurrent)
-		if err != nil {
-			return fmt.Errorf("%s: %w", s.DisplayPath, err)
-		}
-		end = start
-		if header.Typeflag == tar.TypeReg && !isSparse(header) {
-			end += header.Size
-		}
-
 		if err := s.checkListing(files, header.Name, number); err != nil {
 			return err
 		}
@@ -104,6 +84,11 @@ func (s *Source) openTar(archive Content) error {
 			continue
 		}
 
+		// The tar reader has consumed exactly the headers, so the file starts here.
+		start, err := section.Seek(0, io.SeekCurrent)
+		if err != nil {
+			return fmt.Errorf("%s: %w", s.DisplayPath, err)
+		}
 		content := Content{
 			R:        io.NewSectionReader(archive.R, start, header.Size),
 			Size:     header.Size,

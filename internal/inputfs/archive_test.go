@@ -66,13 +66,6 @@ func TestZstdErrors(t *testing.T) {
 	}
 }
 
-func TestTarCutBetweenEntries(t *testing.T) {
-	const trailerSize = 2 * 512
-	archive := tarball(t, "")
-	path := writeTempFile(t, "a.tar", archive[:len(archive)-trailerSize])
-	checkOpenFails(t, path, inputfs.Options{}, "the archive is truncated")
-}
-
 // forEachArchiveFormat runs test with the path of an archive of archiveFiles in each format.
 func forEachArchiveFormat(t *testing.T, test func(t *testing.T, archivePath string)) {
 	t.Helper()
