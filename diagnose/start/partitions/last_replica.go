@@ -118,6 +118,11 @@ func checkLastReplicas(p *check.Pass, n *check.Node) {
 	partitions := partitionsByRisk(p, n)
 	if p.MayBeCopiedWhileRunning(n) {
 		partitions = skipUnprovedLosses(p, n, partitions)
+
+		// Without the controllers' disks no election is simulated, but the replicas differ all the same.
+		if p.MetadataSource == check.FromOwnCopy && leadsWithShorterReplica(p, n) {
+			p.SkipCopiedReplicas(n)
+		}
 	}
 	for _, risk := range slices.Sorted(maps.Keys(partitions)) {
 		reportLeadershipRisk(p, n, risk, partitions)

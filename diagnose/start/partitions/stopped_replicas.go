@@ -37,6 +37,26 @@ func isBehindStoppedPeer(p *check.Pass, n *check.Node, topic *image.Topic, parti
 	return isKnown && longerPeer(p, n, topic, partition) != nil
 }
 
+// leadsWithShorterReplica reports whether n is the leader of a partition of which another passed broker
+// has more records.
+func leadsWithShorterReplica(p *check.Pass, n *check.Node) bool {
+	if len(p.Nodes) < 2 {
+		return false
+	}
+	for topic, partition := range n.LocalPartitions(p.Metadata) {
+		if partition.Leader != n.NodeID {
+			continue // followers always lag under traffic
+		}
+		if _, isKnown := basisOf(p).EndOf(n.NodeID, topic, &partition); !isKnown {
+			continue
+		}
+		if longerPeer(p, n, topic, &partition) != nil {
+			return true
+		}
+	}
+	return false
+}
+
 // isOrdinaryLag reports whether the stopped broker n is behind only as a follower, and shows no loss.
 // Followers always lag under traffic, whereas a leader can be behind only if it has lost records.
 func isOrdinaryLag(p *check.Pass, n *check.Node, partitions map[leadershipRisk][]string) bool {
