@@ -33,7 +33,7 @@ func summarizeRecordRisk(p *recovery.Plan) string {
 
 	switch {
 	case data.RecordLoss == reconcile.Certain:
-		return "TOPIC RECORDS WILL BE LOST."
+		return "TOPIC RECORDS WILL BE LOST" + conditionOfCertainLoss(data) + "."
 	case data.RequiresLossConsent():
 		return "TOPIC RECORDS MAY BE LOST."
 	case required.UnseenBrokers:
@@ -50,6 +50,17 @@ func summarizeRecordRisk(p *recovery.Plan) string {
 	default:
 		return "No topic records are lost" + condition + "."
 	}
+}
+
+// conditionOfCertainLoss returns the clause that limits the claim of a certain loss, or "" if a loss does
+// not depend on when the files were copied.
+func conditionOfCertainLoss(data *recovery.TopicData) string {
+	for _, loss := range data.Losses {
+		if loss.Level == reconcile.Certain && !loss.EndsBeforeHighWatermark() {
+			return ""
+		}
+	}
+	return ", unless you passed copies of running brokers"
 }
 
 // summarizeMetadataRisk returns the sentence of the summary that is about metadata.
@@ -108,13 +119,13 @@ func describeRecordLoss(data *recovery.TopicData) string {
 
 	var parts []string
 	if count := counts[reconcile.Certain]; count > 0 {
-		parts = append(parts, "CERTAIN in "+text.Count(count, "partition"))
+		parts = append(parts, "CERTAIN in "+text.Count(count, "partition")+conditionOfCertainLoss(data))
 	}
 	if count := counts[reconcile.Possible]; count > 0 {
 		parts = append(parts, "possible in "+text.Count(count, "partition"))
 	}
 	if len(parts) > 0 {
-		return strings.Join(parts, ", ")
+		return strings.Join(parts, "; ")
 	}
 	if data.HasLoss(reconcile.NewerOnLostDisks) {
 		return "possible in partitions that existed only on lost disks"

@@ -132,7 +132,8 @@ var lossExplanations = map[reconcile.Cause]string{
 	reconcile.OutOfSync: "all in-sync replicas are lost. The best remaining replica becomes the leader, and it may " +
 		"lack the latest records.",
 	reconcile.NoIntactReplica: "no in-sync replica is known to be intact and current. A replica can lack its last " +
-		"records after a power failure, or if its node is in --dead and may have been restored.",
+		"records after a power failure, in a copy of a running broker, or if its node is in --dead and may have " +
+		"been restored.",
 	reconcile.OlderSegmentsDeleted: "the oldest segments of the most up-to-date replicas are missing, and Kafka " +
 		"did not delete them. If a copy of a disk is incomplete, pass a complete copy. To keep older records that " +
 		"another replica still has, back up its directory before you start the brokers.",
@@ -231,6 +232,13 @@ func describeLoss(p *recovery.Plan, loss *reconcile.Loss) string {
 	if loss.Level == reconcile.None {
 		return fmt.Sprintf("Kafka will drop records that were never committed in %s, as at any change of leader. "+
 			"This affects only producers with acks=0 or acks=1. Affected: %s.", count, affected)
+	}
+
+	if loss.EndsBeforeHighWatermark() {
+		return fmt.Sprintf("The given replicas lack committed records in %s: they end before a recorded high "+
+			"watermark. If these are the only disks, those records ARE LOST. If you copied the directories while "+
+			"Kafka was running, the brokers may still have the records, so stop the brokers and create the plan "+
+			"from their present disks. Affected: %s.", count, affected)
 	}
 
 	explanation := lossExplanations[loss.Cause]

@@ -87,6 +87,13 @@ func (r Risk) endangersCommitted() bool {
 	return r.Level == Possible || r.Level == Certain
 }
 
+// EndsBeforeHighWatermark reports whether the loss is known only from a high watermark that no replica
+// reaches. The given files certainly lack those records. The brokers' disks may still have them, if
+// Kafka was running and the segments were copied before the checkpoint.
+func (r Risk) EndsBeforeHighWatermark() bool {
+	return r == certain(NoIntactReplica)
+}
+
 // Loss lists the partitions that have the same risk.
 type Loss struct {
 	Risk
