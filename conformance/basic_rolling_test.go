@@ -173,7 +173,7 @@ const (
 // guideSession runs the shell blocks of docs/how-to/upgrade.md against a test cluster.
 type guideSession struct {
 	dir       string            // working directory, which is also on the PATH
-	text      string            // Markdown source of the guide's upgrade steps
+	text      string            // Markdown source of the guide
 	blocks    []string          // shell blocks in text
 	addresses *strings.Replacer // maps the guide's addresses to those of the cluster
 }
@@ -186,9 +186,7 @@ func newGuideSession(t *testing.T, nodes []*node, k *kafkaRelease) *guideSession
 		t.Fatal(err)
 	}
 
-	// The guide ends with the migration, which TestMigrationGuide covers.
-	upgradeSteps, _, _ := strings.Cut(string(text), "\n## Migrate from ZooKeeper\n")
-	s := &guideSession{dir: t.TempDir(), text: upgradeSteps}
+	s := &guideSession{dir: t.TempDir(), text: string(text)}
 	for _, block := range strings.Split(s.text, "\n```sh\n")[1:] {
 		block, _, _ = strings.Cut(block, "```")
 		s.blocks = append(s.blocks, block)

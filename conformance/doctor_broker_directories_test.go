@@ -104,7 +104,7 @@ func (lab *directoryLab) returnMetadataLog(t *testing.T) {
 	lab.mustAdvise(t, "kraftctl help two-metadata-logs")
 
 	follows(t, procedures.ReturnMetadataLog)
-	script := documentedScript(t, "../docs/how-to/deploy.md", procedures.ReturnMetadataLog, map[string]string{
+	script := documentedScript(t, "../docs/runbooks/log-directories.md", procedures.ReturnMetadataLog, map[string]string{
 		"current": n.logDir, "dedicated": lab.metadataDisk, "aside": filepath.Join(t.TempDir(), "aside"),
 	})
 	runCommand(t, t.TempDir(), "sh", "-c", script).mustSucceed(t, "move the logs")

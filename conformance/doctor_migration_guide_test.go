@@ -46,7 +46,7 @@ const (
 	trafficPartitions = 2
 )
 
-// guidedCluster is a cluster with SASL and ACLs whose operator follows docs/how-to/upgrade.md.
+// guidedCluster is a cluster with SASL and ACLs whose operator follows docs/how-to/migrate.md.
 // The nodes authenticate as the super user kafka. An ACL lets alice use the topics orders-*.
 type guidedCluster struct {
 	kafka       *kafkaRelease

@@ -44,7 +44,7 @@ func (c *tieredCluster) moveLogDirectory(t *testing.T, id int, newDir string) {
 		t.Fatal(err)
 	}
 
-	script := documentedScript(t, "../docs/how-to/deploy.md", procedures.MoveLogDirectory,
+	script := documentedScript(t, "../docs/runbooks/log-directories.md", procedures.MoveLogDirectory,
 		map[string]string{"old": n.logDir, "new": newDir})
 	c.run(t, nodeCommand{Node: id, Line: script})
 	n.logDir = newDir

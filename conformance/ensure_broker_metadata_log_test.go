@@ -100,7 +100,7 @@ func (l rejoinLab) replaceTruncatedLog(t *testing.T) {
 func (l rejoinLab) followGuide(t *testing.T) {
 	l.stop(t, l.broker)
 	l.moveLogAside(t)
-	l.pasteLine(t, documentedScript(t, "../docs/how-to/quorum.md", risky.CopyLeaderMetadataLog,
+	l.pasteLine(t, documentedScript(t, "../docs/runbooks/log-directories.md", risky.CopyLeaderMetadataLog,
 		map[string]string{"copy": filepath.Join(l.controller.logDir, metalog.PartitionDir), "log": l.brokerLog()}))
 	l.mustRejoin(t)
 }

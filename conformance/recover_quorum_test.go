@@ -87,7 +87,7 @@ func TestTheDeadReturn(t *testing.T) {
 	if err != nil || len(oldLogs) != 1 {
 		t.Fatalf("the recovery has kept the logs %v (%v), want one", oldLogs, err)
 	}
-	rollback := documentedScript(t, "../docs/runbooks/special-cases.md", procedures.RollBackRecovery, map[string]string{
+	rollback := documentedScript(t, "../docs/runbooks/after-recovery.md", procedures.RollBackRecovery, map[string]string{
 		"dir":  survivor.logDir,
 		"hash": textBetween(filepath.Base(oldLogs[0]), ".", "-stray"),
 	})

@@ -307,7 +307,7 @@ func (p Rollout) ExplainRefusal(node *NodeState, reason Reason) error {
 		if node.Disk == PreRecovery {
 			// ensure would let this node start, because its disk is formatted and consistent.
 			return withDetails(conflictError("mount the disks that the node has used since the recovery, or follow "+
-				"\"If a lost disk returns\" in 'kraftctl help special-cases'",
+				"'kraftctl help returned-nodes'",
 				"node %d has already received the recovered metadata log, but %s has a log from before the recovery",
 				node.ID, node.MetadataLogDir),
 				"Do not start the node with this disk.",

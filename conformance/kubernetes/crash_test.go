@@ -70,7 +70,7 @@ func TestCrashWithWaitingPod(t *testing.T) {
 	}
 
 	runBlock := func(number int) {
-		block := guideBlock{page: "docs/runbooks/lost-disk.md", heading: "Hold back one pod", number: number}
+		block := guideBlock{page: "docs/runbooks/power-failure.md", heading: "Hold back one pod", number: number}
 		eventually(t, "the runbook's command succeeds", func() error {
 			return ns.shell(ns.runbookCommand(t, block)).err()
 		})

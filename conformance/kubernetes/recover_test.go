@@ -11,7 +11,7 @@ import (
 )
 
 // runbook is the page that describes a recovery on Kubernetes and on Strimzi.
-const runbook = "docs/runbooks/special-cases.md"
+const runbook = "docs/runbooks/recover-kubernetes.md"
 
 // These blocks stop the StatefulSet, and plan a recovery without nodes 1 and 2.
 var (

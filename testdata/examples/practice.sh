@@ -23,7 +23,7 @@ mkdir dynamic/broker21/orders-0
 printf 'version: 0\ntopic_id: k8XrMgTeR5mYqMbAcoxgjw' >dynamic/broker21/orders-0/partition.metadata
 : >dynamic/broker21/orders-0/00000000000000000000.log
 
-# The configuration of static/controller1 for docs/how-to/deploy.md. No controller listens on these ports.
+# The configuration of static/controller1 for docs/reference/ensure.md. No controller listens on these ports.
 cat >controller1.properties <<'END'
 process.roles=controller
 node.id=1

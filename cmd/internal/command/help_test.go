@@ -89,6 +89,26 @@ func TestHelpTopicsIncludeEveryRunbook(t *testing.T) {
 	}
 }
 
+// Operators keep these names in their own runbooks, so a name must survive when its text moves
+// to another page.
+func TestHelpKeepsItsTopicNames(t *testing.T) {
+	const names = `
+		topics triage investigate full-disk lost-disk corrupt-replica stray-replicas tiered-topics static-voters
+		lost-quorum special-cases clients-after-recovery lost-metadata-log lost-nodes cluster-crash returned-nodes
+		roll-back-recovery strimzi-recovery controllers lost-controller-disk move-metadata-log copy-metadata-log
+		deploy move-log-directory lost-meta-properties two-metadata-logs override-refusal images backups upgrade
+		strimzi connect ci review-change verdicts glossary guarantees limitations inputs metadata-logs
+		kafka-version ansible environment exit-codes kubernetes ssh terraform
+		power-failure log-directories recover-kubernetes after-recovery refusals readiness migrate`
+
+	for name := range strings.FieldsSeq(names) {
+		got := runLine("kraftctl help " + name)
+		if strings.TrimSpace(got) == "" || strings.Contains(got, "unknown command or help topic") {
+			t.Errorf("kraftctl help %s printed %q, want the topic", name, got)
+		}
+	}
+}
+
 // TestHelpFitsTheWidth checks that only commands exceed the width of the help, and that no
 // example is broken across lines.
 func TestHelpFitsTheWidth(t *testing.T) {

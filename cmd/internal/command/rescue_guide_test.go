@@ -9,7 +9,7 @@ import (
 // practice directory, and compares their output with the pages. -update rewrites the output.
 func TestRunbook(t *testing.T) {
 	pages := []string{
-		"how-to/backup", "how-to/deploy", "how-to/upgrade",
+		"how-to/backup", "how-to/migrate", "reference/ensure",
 		"runbooks/lost-quorum", "runbooks/special-cases",
 	}
 	for _, page := range pages {

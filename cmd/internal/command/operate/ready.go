@@ -67,7 +67,7 @@ and --controller-command-config. With a kafka:// address, pass the file for that
 --command-config instead of its role's flag.
 
 Use this command as a readiness probe, and set publishNotReadyAddresses on the nodes' Services (see
-'kraftctl help deploy'). Do not use it for these probes:
+'kraftctl help readiness'). Do not use it for these probes:
   - A liveness probe on any node. If the quorum loses its majority, every node would be restarted.
   - A startup probe on a controller. A controller is not ready while it waits for other controllers,
     and restarting it only delays the election.

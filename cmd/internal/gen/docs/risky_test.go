@@ -55,7 +55,7 @@ func TestRiskySectionsAreMarked(t *testing.T) {
 		mark       = regexp.MustCompile(`<!-- risky: (\S+) -->`)
 		shellBlock = regexp.MustCompile("(?s)```(?:sh|bash)\n(.*?)```")
 	)
-	for name, page := range readFiles(t, docsDir, "start", "how-to", "runbooks") {
+	for name, page := range readFiles(t, docsDir, "start", "how-to", "runbooks", "reference") {
 		for _, section := range heading.Split(page, -1) {
 			title, _, _ := strings.Cut(section, "\n")
 			marks := mark.FindAllStringSubmatch(section, -1)
