@@ -11,7 +11,7 @@ import (
 )
 
 const addUpgradeStep = `Programs rely on these lines. Restore them, unless users gain from the break. In that case:
-  1. Add the row to the table "Upgrading" in CHANGELOG.md, and say what to do now in its second column.
+  1. Add the row to a table under "Upgrading" in CHANGELOG.md, and say what to do now in its second column.
      The first column may have more text, and one row may name several rules, keys, flags or values.
   2. Run: make docs
 Do not edit surface.txt by hand, and do not add an alias for the old spelling.`
@@ -65,7 +65,7 @@ func oldUseOf(line, surface string) (use oldUse, needsStep bool) {
 	}
 }
 
-// parseOldUses returns the first column of each complete row of the changelog's table "Upgrading".
+// parseOldUses returns the first column of each complete row under the changelog's heading "Upgrading".
 func parseOldUses(changelog string) []string {
 	_, section, _ := strings.Cut(changelog, "\n## Upgrading\n")
 	section, _, _ = strings.Cut(section, "\n## ")
