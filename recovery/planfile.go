@@ -19,9 +19,10 @@ import (
 	"github.com/kraftctl/kraftctl/recovery/reconcile"
 )
 
-// planVersion is the version of the plan file, and of the decisions in it. Increase it only if an older
-// kraftctl would misinterpret a new plan, or if the plans of an older kraftctl must no longer be
-// applied. Those plans still open, and [Plan.CheckVersion] refuses them.
+// planVersion is the version of the plan file. Increase it only if an older kraftctl would
+// misinterpret a new plan. Earlier plans then still open, but [Plan.CheckVersion] refuses them, which
+// strands a recovery that is half installed. A corrected decision needs no new version: it changes
+// the hash, so a plan that has no seed yet is refused anyway.
 const planVersion = 5
 
 var (

@@ -36,7 +36,8 @@ Unless Kafka skips or repairs the damage, the report ends with the 'kraftctl doc
 prints the fix.
 
 The exit code is 0 if all files are valid, and 1 if a file is corrupt or a log is inconsistent.
-Otherwise, it is 2 if a node has replicas, but no argument has a metadata log.`,
+Otherwise, it is 2 if a node has replicas, but no argument has a metadata log. A batch beyond
+kraftctl's size limits causes exit code 4.`,
 		Example: `  kraftctl inspect verify /var/lib/kafka
   kraftctl inspect verify backup.tar.gz --output json`,
 		Args: cobra.MinimumNArgs(1),

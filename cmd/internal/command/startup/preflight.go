@@ -74,7 +74,7 @@ Exit codes:
   0  the nodes can start; there may be warnings, such as corruption that Kafka repairs at startup
   1  a node will not start, must not start yet, or would lose or ignore data, even if the finding is
      a warning; or a request or a read failed
-  2  invalid arguments or input`,
+  2  invalid arguments or input, or the answer depends on records that kraftctl cannot read`,
 		Example: `  kraftctl preflight -c server.properties
   kraftctl preflight -c controller1.properties -c controller2.properties -c controller3.properties
   kraftctl preflight /var/lib/kafka --kafka-version 4.4
