@@ -104,7 +104,8 @@ func (lab *directoryLab) returnMetadataLog(t *testing.T) {
 	lab.mustAdvise(t, "kraftctl help two-metadata-logs")
 
 	follows(t, procedures.ReturnMetadataLog)
-	script := documentedScript(t, "../docs/runbooks/log-directories.md", procedures.ReturnMetadataLog, map[string]string{
+	const page = "../docs/runbooks/log-directories.md"
+	script := documentedScript(t, page, procedures.ReturnMetadataLog, map[string]string{
 		"current": n.logDir, "dedicated": lab.metadataDisk, "aside": filepath.Join(t.TempDir(), "aside"),
 	})
 	runCommand(t, t.TempDir(), "sh", "-c", script).mustSucceed(t, "move the logs")

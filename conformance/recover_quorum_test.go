@@ -87,7 +87,8 @@ func TestTheDeadReturn(t *testing.T) {
 	if err != nil || len(oldLogs) != 1 {
 		t.Fatalf("the recovery has kept the logs %v (%v), want one", oldLogs, err)
 	}
-	rollback := documentedScript(t, "../docs/runbooks/after-recovery.md", procedures.RollBackRecovery, map[string]string{
+	const page = "../docs/runbooks/after-recovery.md"
+	rollback := documentedScript(t, page, procedures.RollBackRecovery, map[string]string{
 		"dir":  survivor.logDir,
 		"hash": textBetween(filepath.Base(oldLogs[0]), ".", "-stray"),
 	})
