@@ -3,6 +3,7 @@ package release
 import (
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -284,17 +285,21 @@ func IsUnknownConfigKey(name string) bool {
 }
 
 // configKeyRows returns all definitions of a key, sorted by release.
-func configKeyRows(name string) []ConfigKey {
+func configKeyRows(name string) []ConfigKey { return configKeysByName()[name] }
+
+// configKeysByName indexes the table, because each node has dozens of settings that many rules look up.
+var configKeysByName = sync.OnceValue(func() map[string][]ConfigKey {
 	// The generated table configKeys is sorted by name, and then by release.
-	first, _ := slices.BinarySearchFunc(configKeys[:], name, func(k ConfigKey, name string) int {
-		return strings.Compare(k.Name, name)
-	})
-	end := first
-	for end < len(configKeys) && configKeys[end].Name == name {
-		end++
+	byName := make(map[string][]ConfigKey, len(configKeys))
+	first := 0
+	for i := range configKeys {
+		if configKeys[i].Name != configKeys[first].Name {
+			first = i
+		}
+		byName[configKeys[i].Name] = configKeys[first : i+1]
 	}
-	return configKeys[first:end]
-}
+	return byName
+})
 
 // ConfigKeys returns the keys of r in the order in which KafkaConfig defines and reads them.
 // The definitions are shared and must not be modified.
