@@ -27,6 +27,10 @@ type File struct {
 	Uncommitted bool   // the records are not committed yet and may be lost
 	IsTopic     bool   // the file belongs to a topic, where compaction may leave gaps
 
+	// YieldsOversized makes a scan yield a valid batch beyond the size limit as a region with a [BadLength],
+	// and continue. It is for a caller that reads such a region itself. Otherwise, the scan fails there.
+	YieldsOversized bool
+
 	file   fs.File
 	reader io.ReaderAt // the same object as file
 	fsys   fs.FS

@@ -30,6 +30,7 @@ func (d *DumpLog) printSegment(file *metalog.File) error {
 		return err
 	}
 
+	file.YieldsOversized = true // see printRegion
 	printers := make([]*printer, max(1, d.Workers))
 	for i := range printers {
 		printers[i] = d.newPrinter(file)
