@@ -128,7 +128,10 @@ func (g outageGroup) countPartitions() int {
 // keepLongest returns up to limit groups, longest first. It adds to title if there are more.
 func keepLongest(groups []outageGroup, limit int, title *string) []outageGroup {
 	slices.SortFunc(groups, func(a, b outageGroup) int {
-		return cmp.Or(cmp.Compare(b.duration, a.duration), strings.Compare(a.topic, b.topic), compareStarts(a, b))
+		if order := cmp.Or(cmp.Compare(b.duration, a.duration), strings.Compare(a.topic, b.topic)); order != 0 {
+			return order
+		}
+		return compareStarts(a, b) // too slow for topics, thousands of which can share one outage
 	})
 	if len(groups) > limit {
 		*title += fmt.Sprintf("; the longest %d", limit)

@@ -128,15 +128,18 @@ func compareOutages(a, b *Outage) int {
 	if order := cmp.Compare(b.Duration(), a.Duration()); order != 0 {
 		return order
 	}
-	return cmp.Or(
+	order := cmp.Or(
 		cmp.Compare(a.Offset, b.Offset),
 		cmp.Compare(a.EndOffset, b.EndOffset),
 		cmp.Compare(a.Kind, b.Kind),
 		cmp.Compare(a.Broker, b.Broker),
 		slices.Compare(a.Directory[:], b.Directory[:]),
 		cmp.Compare(a.Outcome, b.Outcome),
-		slices.CompareFunc(a.partitions, b.partitions, comparePartitions),
 	)
+	if order != 0 {
+		return order
+	}
+	return slices.CompareFunc(a.partitions, b.partitions, comparePartitions)
 }
 
 // topics returns the sorted names of the affected topics.
