@@ -210,7 +210,36 @@ func comparePartitions(a, b partitionChange) int {
 	return cmp.Or(strings.Compare(a.topic, b.topic), cmp.Compare(a.partition, b.partition))
 }
 
-// groupByTopic yields the changes of each topic in a sorted list.
+// sortByPartition sorts changes like [comparePartitions]. Kafka writes the changes of a topic together,
+// so it sorts a long list as runs, which saves most comparisons of names.
+func sortByPartition(changes []partitionChange) {
+	const (
+		minChanges   = 64
+		minRunLength = 4 // on average
+	)
+	var runs [][]partitionChange
+	if len(changes) >= minChanges {
+		for _, run := range groupByTopic(changes) {
+			runs = append(runs, run)
+			if len(runs) > len(changes)/minRunLength {
+				runs = nil
+				break
+			}
+		}
+	}
+	if runs == nil {
+		slices.SortFunc(changes, comparePartitions)
+		return
+	}
+
+	slices.SortFunc(runs, func(a, b []partitionChange) int { return strings.Compare(a[0].topic, b[0].topic) })
+	copy(changes, slices.Concat(runs...))
+	for _, topic := range groupByTopic(changes) {
+		slices.SortFunc(topic, func(a, b partitionChange) int { return cmp.Compare(a.partition, b.partition) })
+	}
+}
+
+// groupByTopic yields the changes of each topic in a sorted list. In an unsorted list, a topic can recur.
 func groupByTopic(sorted []partitionChange) iter.Seq2[string, []partitionChange] {
 	return func(yield func(string, []partitionChange) bool) {
 		for remaining := sorted; len(remaining) > 0; {

@@ -107,7 +107,7 @@ func (o *Outage) IsEstimated() bool { return o.Kind == PartitionStalled || o.Kin
 // sortPartitions sorts the partitions and removes duplicates. Most stalls are never shown, and are not sorted.
 func (o *Outage) sortPartitions() {
 	if !o.isSorted {
-		slices.SortFunc(o.partitions, comparePartitions)
+		sortByPartition(o.partitions)
 		o.partitions = slices.CompactFunc(o.partitions, func(a, b partitionChange) bool {
 			return comparePartitions(a, b) == 0
 		})
