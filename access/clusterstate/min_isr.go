@@ -225,7 +225,10 @@ func ConfigureTimeline(
 		}
 
 		// Only the controllers apply this setting, but the files of a cluster often share it.
-		if millis, isValid := node.Int("broker.session.timeout.ms"); isValid && !hasControllerTimeout {
+		const timeoutKey = "broker.session.timeout.ms"
+		_, isSet := node.ExplicitValue(timeoutKey)
+		isEvidence := isSet || node.IsController()
+		if millis, isValid := node.Int(timeoutKey); isValid && isEvidence && !hasControllerTimeout {
 			opts.SessionTimeout = time.Duration(millis) * time.Millisecond
 			hasControllerTimeout = node.IsController()
 		}
@@ -240,6 +243,7 @@ func ConfigureTimeline(
 		}
 	}
 	opts.Static.UseBrokerValues(values)
+	opts.SearchesOlderFiles = !slices.ContainsFunc(paths, source.IsCluster)
 	return nil
 }
 
@@ -257,9 +261,14 @@ func queryStaticValues(opener *source.Opener, address string, target source.Targ
 	if err != nil || !facts.LacksMinISR(img) {
 		return nil
 	}
-	status, err := DescribeQuorum(opener, address)
-	if err != nil {
-		return nil
+
+	// The query needs only the cluster ID from the quorum, and the leader has usually sent that with its log.
+	props, err := target.Logs[0].LogDir().Properties()
+	status := &quorum.Status{ClusterID: props.ClusterID}
+	if err != nil || status.ClusterID == "" {
+		if status, err = DescribeQuorum(opener, address); err != nil {
+			return nil
+		}
 	}
 	values, _ := QueryBrokerValues(opener, address, img, status)
 	return values

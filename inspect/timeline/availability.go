@@ -81,7 +81,7 @@ func (o *observer) judge(topic string, p *image.Partition) (_ availability, requ
 	}
 
 	switch required, isAssumed := configs.MinISR(topic, p); {
-	case isAssumed && o.opts.QueryBrokers != nil:
+	case isAssumed && o.opts.QueryBrokers != nil && o.isMatch && o.outages.isFollowing:
 		o.opts.Static.UseBrokerValues(o.opts.QueryBrokers())
 		o.opts.QueryBrokers = nil
 		o.configs = nil
@@ -188,8 +188,16 @@ func (o *observer) followOutages(next position) {
 	if state.Provenance.Timestamp > 0 {
 		since.time = min(max(state.Provenance.Timestamp, o.opts.FromTime), next.time)
 	}
-	o.outages.resume(since)
+	beginsRange := o.outages.resume(since)
+	o.examineState(since)
+	if beginsRange {
+		o.outages.inheritCauses(since.offset)
+	}
+}
 
+// examineState tells the tracker everything that is unavailable from a position on.
+func (o *observer) examineState(since position) {
+	state := o.state()
 	brokers := slices.AppendSeq(slices.Collect(maps.Keys(state.Brokers)), maps.Keys(o.outages.brokers))
 	if o.early != nil {
 		brokers = slices.AppendSeq(brokers, o.early.BrokerIDs())
@@ -318,7 +326,7 @@ func (o *observer) noteStall(topic string, id int32, next availability) {
 // followAvailability reports how the current record has changed the availability of a partition, and
 // returns the new one.
 func (o *observer) followAvailability(topic *image.Topic, before, after *image.Partition, departed int32) availability {
-	to, _ := o.judge(topic.Name, after)
+	to, required := o.judge(topic.Name, after)
 	from := available
 	if before == nil {
 		before = after
@@ -326,16 +334,14 @@ func (o *observer) followAvailability(topic *image.Topic, before, after *image.P
 		from, _ = o.judge(topic.Name, before)
 	}
 
-	// Most records change no outage.
+	o.noteUndecided(topic, after, to)
 	if from.kind() == to.kind() {
-		o.noteUndecided(topic, after, to)
-		return to
+		return to // most records change no outage
 	}
 
-	update := o.examine(topic, after)
+	start := onset{state: to, minISR: required, broker: departed}
+	update := partitionUpdate{onset: start, topic: topic, id: after.ID, at: o.position(), isSelected: o.isMatch}
 	o.reportAvailability(topic, before, after, from, &update)
-	update.at = o.position()
-	update.broker = departed
 	update.beganEarlier = from == undecided && update.state == underMinISR
 	if from == offline && update.state == underMinISR {
 		o.scratchIDs = appendWithout(o.scratchIDs[:0], after.Replicas, after.ISR)

@@ -18,6 +18,9 @@ import (
 // defaultSessionTimeout is Kafka's default for broker.session.timeout.ms.
 const defaultSessionTimeout = 9 * time.Second
 
+// assumedSessionTimeout names defaultSessionTimeout in messages.
+const assumedSessionTimeout = "Kafka's default broker.session.timeout.ms of 9s"
+
 const (
 	// minCleanRestartMillis is the least time that a broker needs from its fencing to exit, start a
 	// new JVM and register. After a crash, the new process is often waiting for the old session to
@@ -62,6 +65,19 @@ type removal struct {
 
 	// partitions have their next [Outcome] as the detail.
 	partitions []partitionChange
+}
+
+// groupByOutcome returns the partitions of r by their next outcome. The result can share r's memory.
+func (r *removal) groupByOutcome() [][]partitionChange {
+	for _, p := range r.partitions {
+		if p.detail != r.partitions[0].detail {
+			return sliceutil.GroupBy(r.partitions, func(p partitionChange) string { return p.detail })
+		}
+	}
+	if len(r.partitions) == 0 {
+		return nil
+	}
+	return [][]partitionChange{r.partitions} // the usual case needs no copy
 }
 
 // An election is the start of a term of the quorum.

@@ -17,7 +17,8 @@
 // the state that the record has touched (availability.go), and tells an outageTracker what is unavailable
 // now. The tracker turns the changes into periods, which [Timeline.Outages] returns. Two kinds of outages
 // appear in no state, and are estimated: a gap in the quorum, and the stall before a crashed broker is
-// fenced (departures.go). The options select what is listed, but never change what is known.
+// fenced (departures.go). The options select what is listed, but never change what is known: for an
+// outage that began before the selected range, a bounded replay of earlier records finds the cause (lookback.go).
 //
 // [Read] accepts several copies of one cluster's log, typically one from each controller.
 // If the copies have diverged, each branch is a [History] with its own events.

@@ -104,8 +104,8 @@ func NewPage(t *Timeline, incident *Incident) (*Page, error) {
 // newText returns the text of the page. Call it after the events have been read.
 func (t *Timeline) newText() *timelineText {
 	page := &timelineText{ClusterID: t.ClusterID, Copies: t.Copies, Histories: t.Histories, Notes: t.allNotes()}
+	page.Impact = summarize(t)
 	if outages, omitted := t.Outages(); len(outages) > 0 {
-		page.Impact = summarize(t)
 		page.OutageTitle = outageTitle(len(outages), omitted)
 		page.OutageHeadings = outageHeadings
 		page.OutageNotes = explainStarts(outages)

@@ -161,6 +161,7 @@ func (o *observer) observe(step *metalog.Step, isSelected bool) {
 	o.advance(step, isSelected)
 	o.isMatch = o.matchesRecord()
 	last := o.state().Provenance
+	lastLeader := o.state().Leader
 	prior := o.notePriorState()
 	if o.early != nil {
 		o.interpretEarly()
@@ -172,12 +173,13 @@ func (o *observer) observe(step *metalog.Step, isSelected bool) {
 	}
 	o.addChanges(entries)
 	o.followRecord(&prior)
-	o.followQuorum(last)
+	o.followQuorum(last, lastLeader)
 	o.trackTerm()
 }
 
-// followQuorum reports a gap if the current record begins a term. last is the previous record.
-func (o *observer) followQuorum(last image.Provenance) {
+// followQuorum reports a gap if the current record begins a term. last is the previous record,
+// and lastLeader the latest leader that the state had until then.
+func (o *observer) followQuorum(last image.Provenance, lastLeader image.Leader) {
 	// Epoch 0 has only the snapshot that formatting wrote.
 	isElection := last.Epoch > 0 && last.Epoch < o.step.Epoch && !o.step.InSnapshot()
 	if !isElection || last.Offset == o.damagedAfter {
@@ -187,7 +189,10 @@ func (o *observer) followQuorum(last image.Provenance) {
 	if leader.Epoch != o.step.Epoch {
 		leader.ID = unknownNode
 	}
-	o.outages.addElection(last, o.step.Record, leader.ID)
+	if lastLeader.Epoch != last.Epoch {
+		lastLeader.ID = unknownNode
+	}
+	o.outages.addElection(last, o.step.Record, lastLeader.ID, leader.ID)
 }
 
 // observeRecord applies the current record to a state that has the entry which it changes, and

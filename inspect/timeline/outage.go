@@ -47,7 +47,7 @@ type Outage struct {
 	MinISR    int           // for UnderMinISR, the number of in-sync replicas that was required at the start
 
 	election  Term // for QuorumLeaderless, the epoch and the leader that ended the outage
-	isClipped bool // the estimated start precedes the selected range
+	isClipped bool // the start precedes the selected range, or the records that show the outage
 
 	trigger *trigger
 	// fault is the earlier trigger that still keeps a replica out of sync when the outage follows another, or nil.
@@ -94,10 +94,18 @@ func (o *Outage) Cause() Cause {
 // BeganEarlier reports whether the outage began before Start. Kafka records a crash only when the broker's
 // session expires, and the failure of a directory only when the broker reports it.
 func (o *Outage) BeganEarlier() bool {
-	if o.IsEstimated() {
+	if o.IsEstimated() || o.isClipped {
 		return o.isClipped
 	}
 	return o.trigger.cause != "" && o.trigger.cause != ControlledShutdown
+}
+
+// inherit takes the cause from the part of the outage that precedes the selected range, unless that is nil.
+func (o *Outage) inherit(earlier *Outage) {
+	if earlier != nil {
+		o.trigger = earlier.trigger
+		o.isClipped = true
+	}
 }
 
 // IsEstimated reports whether no record marks the start. A stall begins about one session timeout before
@@ -336,6 +344,9 @@ func (t *Timeline) cleanStopNote() string {
 	note := fmt.Sprintf("broker %d led no partition when it was fenced at %s, "+
 		"so a clean stop looks the same as a crash; if it crashed, %s stalled for about %s",
 		stall.Broker, formatKnownTime(stall.End), stall.describePartitions(), formatDuration(stall.Duration()))
+	if t.opts.SessionTimeout == 0 && !t.outages.hasStalls() { // otherwise, the impact states the assumption
+		note += ", assuming " + assumedSessionTimeout
+	}
 	if others := t.outages.unclearCount - 1; others > 0 {
 		note += fmt.Sprintf(" (likewise for %s)", text.Count(others, "later fencing"))
 	}

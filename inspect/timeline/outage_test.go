@@ -82,7 +82,7 @@ func TestTopicCountIsLowerBoundWithoutMinISR(t *testing.T) {
 
 	node.Append(epoch1, changeLedger(1, 1, 1))
 	text = renderText(t, readEvents(t, timeline.DefaultOptions(), node.Log(t)), 0)
-	checkContains(t, text, "# At least 1 topic had partitions")
+	checkContains(t, text, "# At least 1 topic had partitions", "for at least 1s in total")
 }
 
 func TestUnknownMinISRIsNotAssumed(t *testing.T) {

@@ -7,7 +7,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -30,7 +29,7 @@ type position struct{ offset, time int64 }
 // because Kafka changes the partitions before it fences the broker or records the failed directory.
 type trigger struct {
 	cause    Cause
-	broker   int32 // or unknownNode
+	broker   int32 // or unknownNode; for a gap in the quorum, the previous leader
 	offset   int64 // of the record that shows the cause, or else of the first record
 	lastTime int64 // of its latest record
 	isAbrupt bool  // a clean stop would have left other records
@@ -116,6 +115,10 @@ type outageTracker struct {
 	// pausedAt has the offset after the last record that was followed, and the time of that record.
 	pausedAt position
 
+	newLookBack       func(end int64) *lookBack // may be nil
+	earlier           *lookBack                 // nil unless the selected range omits earlier records
+	lacksEarlierCause bool                      // earlier has not explained an outage
+
 	topics      map[metadata.UUID]*openTopic
 	brokers     map[int32]*Outage
 	directories map[logDirectory]*openDirectory
@@ -134,6 +137,7 @@ type outageTracker struct {
 	countsByBroker map[int32]int            // of the kind BrokerFenced
 
 	// These fields are the reasons for [Timeline.HasUnknownMinISR].
+	needsMinISR      bool     // events or outages that depend on the minimum are selected
 	unknownMinISRs   []string // the first topics that have no value in a complete state
 	lacksEarlyMinISR bool     // the records that no snapshot precedes have changed an ISR
 
@@ -155,6 +159,7 @@ func newOutageTracker(opts *Options, keepsOutages bool) *outageTracker {
 		latestGrowing:  map[ending]growingOutage{},
 		complete:       map[Kind]*longestOutages{},
 		countsByBroker: map[int32]int{},
+		needsMinISR:    !opts.hasExactKinds && (opts.wants(UnderMinISR) || opts.wants(MinISRRestored)),
 	}
 	t.departures = newDepartureFinder(cmp.Or(opts.SessionTimeout, defaultSessionTimeout), t.addDeparture)
 	for kind, other := range outageKinds {
@@ -181,13 +186,109 @@ func (t *outageTracker) isWithinFold(a, b int64) bool {
 	return isWithin(a, b, t.opts.Fold.Milliseconds())
 }
 
-// resume starts to follow the records. The state before them holds from the position since on.
-func (t *outageTracker) resume(since position) {
+// resume starts to follow the records. The state before them holds from the position since on. It
+// reports whether a range that omits earlier records begins there.
+func (t *outageTracker) resume(since position) (beginsRange bool) {
 	isFirst := t.pausedAt == position{}
-	if hasStart := t.opts.From > 0 || t.opts.FromTime > 0; isFirst && hasStart {
+	hasStart := t.opts.From > 0 || t.opts.FromTime > 0
+	if isFirst && hasStart {
 		t.rangeStart = since.time
 	}
 	t.isFollowing = true
+	return isFirst && hasStart
+}
+
+// inheritCauses gives the outages that are open at the first selected offset the causes that
+// earlier records show. Their starts remain at the start of the range.
+func (t *outageTracker) inheritCauses(first int64) {
+	if t.newLookBack == nil || len(t.complete) == 0 {
+		return
+	}
+	t.earlier = t.newLookBack(first)
+	if t.isExplainedBy(new(outageTracker)) {
+		return // nothing is open
+	}
+	account := t.earlier.search(t.isExplainedBy)
+	t.lacksEarlierCause = account == nil || !t.isExplainedBy(account)
+	if account == nil {
+		return
+	}
+
+	for id, o := range t.brokers {
+		o.inherit(account.brokers[id])
+	}
+	for dir, open := range t.directories {
+		if earlier := account.directories[dir]; earlier != nil {
+			open.inherit(earlier.Outage)
+		}
+	}
+	t.inheritWaves(account)
+
+	// The range can begin between the records of one departure, or before the return that shows its manner.
+	t.triggers = account.triggers
+	for id, d := range account.departures.unclear {
+		d.removals = nil // the stall precedes the range
+		t.departures.unclear[id] = d
+	}
+}
+
+// inheritWaves divides the open partitions by the triggers that they have in account.
+func (t *outageTracker) inheritWaves(account *outageTracker) {
+	waves := map[wave]*wave{}
+	for topicID, open := range t.topics {
+		for id, p := range open.partitions {
+			earlier := account.waveWithState(topicID, id, p.wave.state)
+			if earlier == nil {
+				continue
+			}
+			inherited := *p.wave
+			inherited.trigger = earlier.trigger
+			inherited.fault = earlier.fault
+			if waves[inherited] == nil {
+				waves[inherited] = new(inherited)
+			}
+			open.partitions[id] = openPartition{wave: waves[inherited], start: p.start}
+		}
+	}
+}
+
+// isExplainedBy reports whether account has seen the start of each open outage that will be listed.
+func (t *outageTracker) isExplainedBy(account *outageTracker) bool {
+	for id := range t.brokers {
+		if earlier := account.brokers[id]; earlier == nil || earlier.trigger.cause == causeNotShown {
+			return false
+		}
+	}
+	for dir := range t.directories {
+		if earlier := account.directories[dir]; earlier == nil || earlier.trigger.cause == causeNotShown {
+			return false
+		}
+	}
+	for topicID, open := range t.topics {
+		for id, p := range open.partitions {
+			earlier := account.waveWithState(topicID, id, p.wave.state)
+			if t.lists(p.wave.state.kind()) && (earlier == nil || earlier.beganEarlier) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// waveWithState returns the wave of a partition if its outage has the given state, or nil.
+func (t *outageTracker) waveWithState(topic metadata.UUID, id int32, state availability) *wave {
+	if t.availabilityOf(topic, id) != state {
+		return nil
+	}
+	return t.topics[topic].partitions[id].wave
+}
+
+// lastFault returns the latest trigger of a broker that has a cause, or nil.
+func (t *outageTracker) lastFault(broker int32) *trigger {
+	if t.lastFaults[broker] == nil && t.earlier != nil && t.lists(UnderMinISR) {
+		return t.earlier.lastFault(broker)
+	}
+	return t.lastFaults[broker]
 }
 
 // triggerOf returns the departure of a broker to which a record belongs.
@@ -272,7 +373,9 @@ func (t *outageTracker) waveOf(u *partitionUpdate) *wave {
 		departure = t.triggerOf(u.broker, u.at)
 	}
 	for _, broker := range u.absent {
-		fault = cmp.Or(fault, t.lastFaults[broker])
+		if fault == nil {
+			fault = t.lastFault(broker)
+		}
 	}
 
 	latest := t.waves[u.onset]
@@ -330,6 +433,7 @@ func (t *outageTracker) outageOf(p openPartition, end position, outcome Outcome)
 		End:       end.time,
 		Broker:    p.wave.trigger.broker,
 		MinISR:    p.wave.minISR,
+		isClipped: p.wave.beganEarlier,
 		trigger:   p.wave.trigger,
 		fault:     p.wave.fault,
 	}
@@ -373,7 +477,7 @@ func (t *outageTracker) endMissingTopics(state *image.Image, at position) {
 // noteUnknownMinISR records that a partition of topic may be below a minimum that is unknown.
 func (t *outageTracker) noteUnknownMinISR(topic string, isEarly bool) {
 	switch {
-	case len(t.unknownMinISRs) > maxExamples, !t.lists(UnderMinISR):
+	case len(t.unknownMinISRs) > maxExamples, !t.isFollowing, !t.needsMinISR:
 	case isEarly:
 		t.lacksEarlyMinISR = true
 	case !slices.Contains(t.unknownMinISRs, topic):
@@ -452,7 +556,8 @@ func newBrokerOutage(kind Kind, broker int32, at position, cause Cause) *Outage 
 }
 
 // addElection adds the gap between the last record of a term and next, the first record of the given leader.
-func (t *outageTracker) addElection(last image.Provenance, next *metalog.Record, leader int32) {
+// previous is the leader of that term. Either can be unknownNode.
+func (t *outageTracker) addElection(last image.Provenance, next *metalog.Record, previous, leader int32) {
 	t.departures.observeElection(next.Epoch, last.Timestamp, next.Timestamp)
 	if t.isWatching() && t.opts.IsAll() {
 		t.addEstimate(&Outage{
@@ -464,7 +569,7 @@ func (t *outageTracker) addElection(last image.Provenance, next *metalog.Record,
 			End:       next.Timestamp,
 			Broker:    unknownNode,
 			election:  Term{Epoch: next.Epoch, Leader: leader},
-			trigger:   &trigger{broker: unknownNode, offset: next.Offset},
+			trigger:   &trigger{broker: previous, offset: next.Offset},
 		})
 	}
 }
@@ -499,8 +604,7 @@ func (t *outageTracker) addDeparture(d *departure) {
 	}
 
 	for _, r := range d.removals {
-		byOutcome := sliceutil.GroupBy(r.partitions, func(p partitionChange) string { return p.detail })
-		for _, partitions := range byOutcome {
+		for _, partitions := range r.groupByOutcome() {
 			o := stall
 			o.End = r.time
 			o.Outcome = Outcome(partitions[0].detail)
@@ -581,6 +685,12 @@ func (t *outageTracker) endAll(outcome Outcome) {
 		t.completeOldest()
 	}
 	clear(t.waves)
+}
+
+// hasStalls reports whether any outage of the kind [PartitionStalled] is listed.
+func (t *outageTracker) hasStalls() bool {
+	stalls := t.complete[PartitionStalled]
+	return stalls != nil && stalls.total > 0
 }
 
 // longest returns up to limit outages of each kind, longest first, and the number of the others.

@@ -162,7 +162,8 @@ func (truth truth) checkEveryOffset(t *testing.T, outages []listedOutage, from, 
 }
 
 // checkBounds checks what outages claim about their ends. It allows for outages that share a row.
-func (truth truth) checkBounds(t *testing.T, outages []listedOutage) {
+// from is the first selected offset.
+func (truth truth) checkBounds(t *testing.T, outages []listedOutage, from int64) {
 	t.Helper()
 	hasAt := func(o listedOutage, offset int64) bool {
 		return offset >= 0 && !slices.ContainsFunc(o.faults(), func(f fault) bool { return !truth.faults[offset][f] })
@@ -171,7 +172,7 @@ func (truth truth) checkBounds(t *testing.T, outages []listedOutage) {
 		if o.Estimated {
 			continue // no state shows it
 		}
-		hasStart := !o.BeganEarlier || o.Cause != ""
+		hasStart := !o.BeganEarlier || o.Cause != "" && o.FirstOffset > from
 		if hasStart && (int64(o.StartTime) != truth.times[o.FirstOffset] || hasAt(o, o.FirstOffset-1)) {
 			t.Errorf("%+v does not start there", o)
 		}
@@ -367,7 +368,7 @@ func TestOutagesMatchTheStateAtEveryOffset(t *testing.T) {
 
 			outages := readOutages(t, timeline.Options{Range: metalog.Whole()}, log)
 			truth.checkEveryOffset(t, outages, 0, chaoticLength, everyFault)
-			truth.checkBounds(t, outages)
+			truth.checkBounds(t, outages, 0)
 			truth.checkEvents(t, readEvents(t, timeline.Options{Range: metalog.Whole()}, log).Events)
 			for _, o := range outages {
 				if !o.Estimated {
@@ -441,7 +442,7 @@ func TestSelectedOutagesMatchTheState(t *testing.T) {
 			for _, opts := range []timeline.Options{byOffset, byTime} {
 				outages := readOutages(t, opts, log)
 				truth.checkEveryOffset(t, outages, from, to+1, isPartitionFault)
-				truth.checkBounds(t, outages)
+				truth.checkBounds(t, outages, from)
 
 				opts.Topic = selector.NewTopic("t1")
 				opts.Partition = new(int32(0))
@@ -481,7 +482,7 @@ func TestOutagesAroundASnapshot(t *testing.T) {
 				outages = sliceutil.Reject(outages, func(o listedOutage) bool {
 					return slices.ContainsFunc(o.faults(), func(f fault) bool { return len(f.topic) > len("t0") })
 				})
-				truth.checkBounds(t, outages)
+				truth.checkBounds(t, outages, from)
 				for offset := int64(first); offset < snapshotEnd; offset++ {
 					for f := range faultsAt(outages, offset) {
 						if !truth.faults[offset][f] {
@@ -500,7 +501,7 @@ func TestSharedOutagesOfRealCluster(t *testing.T) {
 	truth := readTruth(t, log)
 	exact := readOutages(t, timeline.Options{Range: metalog.Whole()}, log)
 	shared := readOutages(t, timeline.DefaultOptions(), log)
-	truth.checkBounds(t, shared)
+	truth.checkBounds(t, shared, 0)
 
 	// The records of a batch have the same time, so they share a row even without folding.
 	for offset := range int64(len(truth.times)) - 1 {

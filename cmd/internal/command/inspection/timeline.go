@@ -104,6 +104,7 @@ To get the timeline as a self-contained web page with search and filters, pass -
 			// Listing the changes of all events would more than double the time.
 			isSelectedJSON := app.Output != cli.OutputText && !flags.IsAll()
 			flags.ListsChanges = !flags.html.IsRequested() && (isSelectedJSON || app.IsVerbose())
+			flags.OmitsOutages = app.Output == cli.OutputLines && !flags.html.IsRequested()
 
 			isText := app.Output == cli.OutputText && !flags.html.IsRequested()
 			if cmd.Flags().Changed("limit") && flags.limit != 0 && !isText {
