@@ -69,22 +69,22 @@ func FormatNewClusterSteps(p *check.Pass, n *check.Node, dir *facts.Directory, f
 		fix = fix.Thenf("Replace CLUSTER_ID with the same ID on every node. 'kraftctl random-uuid' generates one.")
 	}
 
-	version, explanation := versionToFormatFor(p, n)
+	version, explanation := VersionToFormatFor(p, n)
 	command := FormatCommand(n, clusterID, version, flags...)
 	return MarkFormatting(fix.Then(explanation).Thenf("Format the disk.").Run(command), n, dir)
 }
 
 // JoinClusterSteps returns the steps that format dir for a running cluster.
 func JoinClusterSteps(p *check.Pass, n *check.Node, dir *facts.Directory, flags ...string) finding.Fix {
-	version, explanation := versionToFormatFor(p, n)
+	version, explanation := VersionToFormatFor(p, n)
 	command := EnsureCommand(n, AutoClusterID, version, flags...)
 	return MarkFormatting(explanation.Thenf("Format the disk.").Run(command), n, dir)
 }
 
-// versionToFormatFor returns the value of --kafka-version, and the step that explains it if it is a
+// VersionToFormatFor returns the value of --kafka-version, and the step that explains it if it is a
 // placeholder. Kafka does not start on a disk that was formatted for a newer version, so a guess
 // must not be passed.
-func versionToFormatFor(p *check.Pass, n *check.Node) (version string, explanation finding.Fix) {
+func VersionToFormatFor(p *check.Pass, n *check.Node) (version string, explanation finding.Fix) {
 	if p.VersionFlag() == nil {
 		return "VERSION", finding.Fixf("Replace VERSION with the Kafka version that the node will run.")
 	}

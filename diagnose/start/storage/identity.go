@@ -290,13 +290,14 @@ func withFormatAgain(p *check.Pass, fix finding.Fix, n *check.Node, clusterID st
 			return finding.MoveAsideAs(metaprops.FileIn(c.Origin), ".old")
 		})
 
-		// ensure would wait for a cluster that has yet to start.
-		format := advice.EnsureCommand(n, clusterID, n.Version.String())
+		version, explanation := advice.VersionToFormatFor(p, n)
+		format := advice.EnsureCommand(n, clusterID, version)
 		if hasClusterNeverRun(p) {
-			format = advice.FormatCommand(n, clusterID, n.Version.String())
+			// ensure would wait for a cluster that has yet to start.
+			format = advice.FormatCommand(n, clusterID, version)
 		}
 		again = again.Thenf("Rename meta.properties.").Run(finding.Sequence(renames...)).
-			Thenf("Format the node again.").Run(format)
+			Then(explanation).Thenf("Format the node again.").Run(format)
 	}
 	return again.Does(finding.Format(n.NodeID)).
 		Risky(risky.FormatAgain, risky.Observed{risky.NodeIsUnused: isUnused}).
