@@ -25,7 +25,7 @@ import (
 )
 
 // ArgsHint tells the user which arguments [Open] accepts.
-const ArgsHint = "pass a configuration file, a log directory, a server log, or kafka://HOST:PORT"
+const ArgsHint = "pass a configuration file, a log directory or its archive, a server log, or kafka://HOST:PORT"
 
 // Args are the arguments of a command.
 type Args struct {
