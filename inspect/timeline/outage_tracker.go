@@ -99,7 +99,14 @@ type openPartition struct {
 type openTopic struct {
 	name       string
 	partitions map[int32]openPartition
+	isLarge    bool // it has had more than maxSpareTopicSize
 }
+
+// These limits bound the memory of the empty topics that are kept for reuse.
+const (
+	maxSpareTopics    = 64
+	maxSpareTopicSize = 256 // in partitions
+)
 
 // An outageTracker keeps the account of one history: what is unavailable now, and the outages so far. Its
 // set methods state what holds from a position on. They begin or end an outage only if that is a change.
@@ -120,6 +127,7 @@ type outageTracker struct {
 	lacksEarlierCause bool                      // earlier has not explained an outage
 
 	topics      map[metadata.UUID]*openTopic
+	spareTopics []*openTopic // empty; reusing them saves a map for each outage of a replica that flaps
 	brokers     map[int32]*Outage
 	directories map[logDirectory]*openDirectory
 
@@ -360,10 +368,23 @@ func (t *outageTracker) setPartition(u *partitionUpdate) {
 
 	open := t.topics[u.topic.ID]
 	if open == nil {
-		open = &openTopic{name: u.topic.Name, partitions: map[int32]openPartition{}}
+		open = t.allocateTopic()
+		open.name = u.topic.Name
 		t.topics[u.topic.ID] = open
 	}
 	open.partitions[u.id] = openPartition{wave: t.waveOf(u), start: u.at}
+	open.isLarge = open.isLarge || len(open.partitions) > maxSpareTopicSize
+}
+
+// allocateTopic returns a topic without partitions.
+func (t *outageTracker) allocateTopic() *openTopic {
+	last := len(t.spareTopics) - 1
+	if last < 0 {
+		return &openTopic{partitions: map[int32]openPartition{}}
+	}
+	spare := t.spareTopics[last]
+	t.spareTopics = t.spareTopics[:last]
+	return spare
 }
 
 // waveOf returns the wave of a partition whose outage begins with u.
@@ -401,6 +422,9 @@ func (t *outageTracker) endPartition(topic metadata.UUID, id int32, at position,
 	delete(open.partitions, id)
 	if len(open.partitions) == 0 {
 		delete(t.topics, topic)
+		if !open.isLarge && len(t.spareTopics) < maxSpareTopics {
+			t.spareTopics = append(t.spareTopics, open)
+		}
 	}
 	if t.complete[p.wave.state.kind()] == nil {
 		return
@@ -446,7 +470,11 @@ func (t *outageTracker) outageOf(p openPartition, end position, outcome Outcome)
 // completeOldest keeps further partitions from joining the oldest growing outage.
 func (t *outageTracker) completeOldest() {
 	oldest := t.growing[0]
-	t.growing = t.growing[1:]
+	if len(t.growing) == 1 {
+		t.growing = t.growing[:0] // keeps the capacity
+	} else {
+		t.growing = t.growing[1:]
+	}
 	if t.latestGrowing[oldest.ending] == oldest {
 		delete(t.latestGrowing, oldest.ending)
 	}
