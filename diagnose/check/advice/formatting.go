@@ -46,7 +46,8 @@ func WithNewClusterOption(p *check.Pass, fix finding.Fix) finding.Fix {
 	// that has run, format applies the same refusals.
 	hasRun := func(n *check.Node) bool { return infer.WasEverStarted(n.Facts) }
 	if !slices.ContainsFunc(p.AllNodes, hasRun) {
-		step += " For a disposable development cluster, use 'kraftctl format --ignore-formatted' instead of ensure."
+		step += " For a disposable development cluster, run 'kraftctl format' with --ignore-formatted " +
+			"instead of ensure."
 	}
 	return fix.Casef(IfClusterIsNew).Thenf("%s", step)
 }
