@@ -114,6 +114,11 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 				p.SkipCopiedMetadata()
 				continue
 			}
+			if stray.cause == missingTopicID && p.MayBeCopiedWhileRunning(n) {
+				// The file may have appeared with the first record, or vanished with its topic, during the copy.
+				p.SkipCopiedReplicas(n)
+				continue
+			}
 			if n.Exits() && hasBadFile(stray.StoredReplica, facts.TopicIDFile, facts.EmptyTopicIDFile) {
 				continue // checkLoadLogs has reported the file, and repairing it restores the topic ID
 			}
