@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -201,9 +203,11 @@ func TestStartRestoresQuorum(t *testing.T) {
 	beginParallel(t)
 	l := startThreeVoters(t)
 	l.stop(t, l.nodes[0], l.nodes[1])
-	eventually(t, "the last controller has no leader", func() error {
-		if leadsQuorum(l.nodes[2]) {
-			return errors.New("it still leads")
+
+	// A voter that is stopping can still elect the last one, which then leads without committing anything.
+	eventually(t, "the last controller does not lead", func() error {
+		if _, err := queryQuorumHighWatermark(l.nodes[2]); !errors.Is(err, kerr.NotLeaderForPartition) {
+			return errors.Join(errors.New("it has not denied that"), err)
 		}
 		return nil
 	})

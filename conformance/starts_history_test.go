@@ -271,9 +271,15 @@ func seeksLeader(t *testing.T, n *node) bool {
 
 // leadsQuorum reports whether a controller answers as the leader, and has committed a record in its epoch.
 func leadsQuorum(n *node) bool {
+	highWatermark, err := queryQuorumHighWatermark(n)
+	return err == nil && highWatermark > 0
+}
+
+// queryQuorumHighWatermark asks a controller for the high watermark, which only the leader reports.
+func queryQuorumHighWatermark(n *node) (int64, error) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(n.controllerAddress()))
 	if err != nil {
-		return false
+		return 0, err
 	}
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
@@ -284,11 +290,14 @@ func leadsQuorum(n *node) bool {
 		Topic: "__cluster_metadata", Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1),
 	}}
 	response, err := request.RequestWith(ctx, client.SeedBrokers()[0])
-	if err != nil || len(response.Topics) == 0 {
-		return false
+	if err != nil {
+		return 0, err
+	}
+	if len(response.Topics) == 0 {
+		return 0, fmt.Errorf("the response has no topic, and error code %d", response.ErrorCode)
 	}
 	partition := response.Topics[0].Partitions[0]
-	return kerr.ErrorForCode(partition.ErrorCode) == nil && partition.HighWatermark > 0
+	return partition.HighWatermark, kerr.ErrorForCode(partition.ErrorCode)
 }
 
 func (c *cellCluster) damageDisk(t *testing.T) {
