@@ -114,13 +114,13 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 				p.SkipCopiedMetadata()
 				continue
 			}
-			if stray.cause == missingTopicID && p.MayBeCopiedWhileRunning(n) {
-				// The file may have appeared with the first record, or vanished with its topic, during the copy.
-				p.SkipCopiedReplicas(n)
-				continue
-			}
 			if n.Exits() && hasBadFile(stray.StoredReplica, facts.TopicIDFile, facts.EmptyTopicIDFile) {
 				continue // checkLoadLogs has reported the file, and repairing it restores the topic ID
+			}
+			if stray.cause == missingTopicID && p.MayBeCopiedWhileRunning(n) {
+				// During the copy, partition.metadata may have appeared with the first record, or vanished with its topic.
+				p.SkipCopiedReplicas(n)
+				continue
 			}
 			if mayBeLastCopy(p, n, stray) {
 				lastCopies = append(lastCopies, stray)
