@@ -60,6 +60,7 @@ func checkEarlyObserver(p *check.Pass, n *check.Node) {
 // startAfterLeaderFix returns the steps that let a controller start once the others have a leader.
 func startAfterLeaderFix(n *check.Node) finding.Fix {
 	return finding.Fixf("Start the other controllers first.").Does(finding.StartOthers(n.NodeID)).
-		Thenf("Start %s after 'kraftctl ready' on one of their hosts reports a quorum leader.", n.Title()).
+		Thenf("Start %s after 'kraftctl ready' with another controller's configuration file reports a quorum leader.",
+			n.Title()).
 		Does(finding.Start(n.NodeID))
 }

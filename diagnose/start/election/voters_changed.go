@@ -165,7 +165,8 @@ func reportChangedVoters(p *check.Pass, n *check.Node) {
 			"leader. Nodes that have no address for node %[1]d will exit with \"Unknown leader endpoints\".",
 			state.LeaderID, n.Title())
 		f.Fix = finding.Advice("Start the controllers first.").Does(finding.Start(configured...)).
-			Thenf("Start the other nodes after 'kraftctl ready' on a controller's host reports a quorum leader.").
+			Thenf("Start the other nodes after 'kraftctl ready' with a controller's configuration file reports " +
+				"a quorum leader.").
 			Does(finding.StartOthers(configured...))
 		p.Report(f)
 
