@@ -118,7 +118,7 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 				continue // checkLoadLogs has reported the file, and repairing it restores the topic ID
 			}
 			if stray.cause == missingTopicID && p.MayBeCopiedWhileRunning(n) {
-				// During the copy, partition.metadata may have appeared with the first record, or vanished with its topic.
+				// During the copy, Kafka may have created partition.metadata, or deleted it with its topic.
 				p.SkipCopiedReplicas(n)
 				continue
 			}
