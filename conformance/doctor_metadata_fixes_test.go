@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -92,7 +93,12 @@ func (l *metadataLab) checkAndWrite(t *testing.T) {
 			t.Fatalf("the first record of topic %s is %q, want %q", topic, got, topic)
 		}
 	}
+	l.writeNewestTopic(t, client)
+}
 
+// writeNewestTopic writes a record to a new topic that is newer than every snapshot.
+func (l *metadataLab) writeNewestTopic(t *testing.T, client *kgo.Client) {
+	t.Helper()
 	topic := fmt.Sprintf("topic%02d", len(l.topics))
 	forceSnapshot(t, client, l.nodes...)
 	createTopic(t, client, topic, 1)

@@ -28,7 +28,7 @@ type rejoinLab struct {
 
 // TestBrokerWithoutMetadataLog follows each fix for a broker whose newest topic is newer than the
 // leader's snapshot. The controller always starts after the broker, which makes Kafka lose that
-// topic's records unless the fix works. The last subtest proves that.
+// topic's records unless the fix works. The last two subtests prove that.
 func TestBrokerWithoutMetadataLog(t *testing.T) {
 	t.Parallel()
 	for _, version := range sample(1, []string{"4.3.1", "3.9.2"}) {
@@ -56,7 +56,10 @@ func TestBrokerWithoutMetadataLog(t *testing.T) {
 			l.runInOrder(t, "new snapshot", l.refetchAfterSnapshot)
 			l.runInOrder(t, "outdated log", l.replaceOutdatedLog)
 			l.runInOrder(t, "torn tail", l.startWithTornTail)
-			l.runInOrder(t, "without the fix", l.loseNewestTopic)
+			l.runInOrder(t, "empty log", l.replaceEmptyLog)
+			l.runInOrder(t, "missing log without the fix", func(t *testing.T) { l.loseNewestTopic(t, l.moveLogAside) })
+			l.writeNewestTopic(t, connect(t, l.broker.address()))
+			l.runInOrder(t, "empty log without the fix", func(t *testing.T) { l.loseNewestTopic(t, l.emptyLog) })
 		})
 	}
 }
@@ -153,10 +156,20 @@ func (l rejoinLab) startWithTornTail(t *testing.T) {
 	l.mustRejoin(t)
 }
 
-// loseNewestTopic only moves the log aside, and starts the broker although ensure refuses.
-func (l rejoinLab) loseNewestTopic(t *testing.T) {
+func (l rejoinLab) replaceEmptyLog(t *testing.T) {
 	l.stop(t, l.broker)
-	l.moveLogAside(t)
+	l.emptyLog(t)
+
+	l.ensure(t, exitRefused)
+	f := awaitProcedure(t, risky.CopyLeaderMetadataLog, "doctor", l.broker)
+	rejoinOperator(t, l.controller).follow(t, f.FixOptions)
+	l.mustRejoin(t)
+}
+
+// loseNewestTopic only calls removeLog, and starts the broker although ensure refuses.
+func (l rejoinLab) loseNewestTopic(t *testing.T, removeLog func(*testing.T)) {
+	l.stop(t, l.broker)
+	removeLog(t)
 	l.ensure(t, exitRefused)
 	l.startBrokerFirst(t)
 
@@ -181,6 +194,16 @@ func (l *metadataLab) brokerLog() string {
 func (l rejoinLab) moveLogAside(t *testing.T) {
 	t.Helper()
 	operator{kafka: l.kafka}.run(t, copies.MoveAsideCommand(l.broker.logDir, release.LevelStray))
+}
+
+// emptyLog leaves the log as a power failure can before the broker's first flush: with an empty segment.
+func (l rejoinLab) emptyLog(t *testing.T) {
+	t.Helper()
+	removeMetadataSegments(t, l.broker)
+	for _, snapshot := range l.broker.snapshotFiles(t) {
+		mustRemoveAll(t, snapshot)
+	}
+	mustWriteFile(t, filepath.Join(l.brokerLog(), "00000000000000000000.log"), "", 0o644)
 }
 
 // corruptLog stops the broker, corrupts its newest snapshot and the record of its newest topic,

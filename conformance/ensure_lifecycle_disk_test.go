@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -190,6 +191,13 @@ func hasRecords(t *testing.T, dir string) bool {
 		}
 	}
 	return false
+}
+
+// hasMetadata reports whether the node's metadata log has a snapshot or a complete batch.
+func (n *lifecycleNode) hasMetadata(t *testing.T) bool {
+	t.Helper()
+	hasBatch := func(segment string) bool { return len(locateBatches(t, segment)) > 0 }
+	return len(n.snapshotFiles(t)) > 0 || slices.ContainsFunc(segmentFiles(t, n.metadataLogDir()), hasBatch)
 }
 
 // readStrayReplica identifies the partition of one of the node's stray directories.

@@ -114,7 +114,7 @@ func (c *lifecycle) tryStart(t *testing.T, run *ensureRun) bool {
 	t.Helper()
 	wasWaiting := run.result.code == ensureWaitCode
 	run.result = runCommand(t, run.node.dir, c.binary, run.args...)
-	if run.lacksOnlyMetadataLog() {
+	if run.lacksOnlyMetadataLog(t) {
 		c.restoreMetadataLog(t, run)
 		run.result = runCommand(t, run.node.dir, c.binary, run.args...)
 	}
@@ -135,12 +135,13 @@ func (c *lifecycle) tryStart(t *testing.T, run *ensureRun) bool {
 	return true
 }
 
-// lacksOnlyMetadataLog reports whether a step has wiped the disk with the node's metadata log, and
-// ensure refuses only because of the replicas on the other disks.
-func (r *ensureRun) lacksOnlyMetadataLog() bool {
+// lacksOnlyMetadataLog reports whether a wiped disk or a power failure has left the node without
+// metadata, and ensure refuses only because of the node's replicas.
+func (r *ensureRun) lacksOnlyMetadataLog(t *testing.T) bool {
+	t.Helper()
 	tokens := allowToken.FindAllStringSubmatch(r.result.stderr, -1)
 	isOnlyRefusal := len(tokens) == 1 && strings.HasPrefix(tokens[0][1], "replicas-without-metadata.")
-	return r.result.code == exitRefused && isOnlyRefusal && !exists(metadataLogOf(r.node.node))
+	return r.result.code == exitRefused && isOnlyRefusal && !r.node.hasMetadata(t)
 }
 
 // restoreMetadataLog follows the fix for a broker without a metadata log. A forced start cannot judge
