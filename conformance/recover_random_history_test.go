@@ -105,7 +105,7 @@ func (c *randomCluster) liveThroughHistory(t *testing.T, random *rand.Rand) {
 	c.format(t)
 	c.bootstrap(t, c.nodes...)
 	for _, name := range permanentTopics {
-		if err := (randomHistory{c, random}).create(t, name); err != nil {
+		if err := (randomHistory{c, random}).create(t, name, nil); err != nil {
 			c.fatalf(t, "create %s: %v", name, err)
 		}
 	}
@@ -190,10 +190,11 @@ func (h randomHistory) pickReplicas(count int) []int32 {
 
 func (h randomHistory) addTopic(t *testing.T) error {
 	h.sequence++
-	return h.create(t, fmt.Sprint("t", h.sequence))
+	return h.create(t, fmt.Sprint("t", h.sequence), nil)
 }
 
-func (h randomHistory) create(t *testing.T, name string) error {
+// create creates a random topic. It has the configs in explicit, unless it draws other values for them.
+func (h randomHistory) create(t *testing.T, name string, explicit map[string]string) error {
 	topic := ackedTopic{factor: replicationFactor, minISR: 1, backdated: name == agedTopic}
 	if name == soleTopic {
 		topic.factor = 1
@@ -209,6 +210,7 @@ func (h randomHistory) create(t *testing.T, name string) error {
 	}
 
 	configs := map[string]string{"min.insync.replicas": fmt.Sprint(topic.minISR)}
+	maps.Copy(configs, explicit)
 	if topic.backdated {
 		configs["retention.ms"] = fmt.Sprint(initialRetention.Milliseconds())
 	} else if happens(h.random, 33) {
@@ -246,12 +248,15 @@ func (h randomHistory) deleteTopic(t *testing.T) (string, error) {
 	return name, err
 }
 
+// recreateTopic sets Kafka's defaults explicitly, as the rule deleted-config-returns advises. Otherwise, a restart
+// gives the topic the values of the deleted one, and ensure rightly refuses it; see TestRevivedRetention.
 func (h randomHistory) recreateTopic(t *testing.T) error {
 	name, err := h.deleteTopic(t)
 	if err != nil {
 		return err
 	}
-	return errors.Join(h.create(t, name), h.produce(t))
+	defaults := map[string]string{"cleanup.policy": "delete", "retention.ms": "604800000"}
+	return errors.Join(h.create(t, name, defaults), h.produce(t))
 }
 
 func (h randomHistory) addPartition(t *testing.T) error {
