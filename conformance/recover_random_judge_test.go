@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -319,7 +320,12 @@ func (j disasterJudge) checkWrites(t *testing.T) {
 	}
 	partitions := slices.Repeat(j.ledgerPartitions(t), 2)
 	for _, end := range []transactionEnd{noTransaction, noTransaction, endsCommitted} {
-		if err := j.write(t, partitions, end); err != nil {
+		err := j.write(t, partitions, end)
+		if end != noTransaction && errors.Is(err, kerr.InvalidProducerEpoch) && j.result.isNewIDAdvised {
+			j.decided("changed the transactional ID")
+			err = j.writeAs(t, "new-payments", partitions, end)
+		}
+		if err != nil {
 			j.fatalf(t, "write after the recovery (transactional: %t): %v", end != noTransaction, err)
 		}
 	}

@@ -64,6 +64,9 @@ func (c *randomCluster) doWork(t *testing.T, verified recoverOutput) (hasWorked 
 			err = c.resetGroup(t, step.Command)
 		case strings.HasPrefix(line, "kraftctl quorum add-controller"), strings.HasPrefix(line, "kafka-features.sh"):
 			c.paste(t, line).mustSucceed(t, line)
+		case strings.Contains(step.Text, "new transactional.id"):
+			c.result.isNewIDAdvised = true // only a later write shows whether the step applies
+			continue
 		default:
 			continue
 		}

@@ -132,6 +132,13 @@ func (v *verifier) addClientWork(work *remainingWork, ahead []kafka.GroupOffset)
 	if len(ahead) > 0 || v.plan.RequiresClientRestart() {
 		work.advise(finding.Fixf("Restart all clients. " + recovery.WhyRestartClients))
 	}
+
+	// A coordinator that has lost records hands out producer epochs that the partitions reject as outdated.
+	// They can also reject the markers that would end such a transaction. A restart does not help.
+	if v.plan.TopicData.MayLoseTransactions {
+		work.advise(finding.Fixf("If a restarted transactional producer hangs or gets INVALID_PRODUCER_EPOCH, stop " +
+			"all its instances, and give it a new transactional.id. Kafka may have lost the epoch of the old ID."))
+	}
 }
 
 // hasNotMoved reports whether a group is still at the position that needs a reset. A group that has

@@ -1,0 +1,89 @@
+//go:build conformance
+
+package conformance
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// TestLostProducerEpoch judges the advice of recover verify for a cluster whose __transaction_state has
+// lost records: a restart of the producer is not enough, and a new transactional ID is.
+func TestLostProducerEpoch(t *testing.T) {
+	requireFullSuite(t)
+	t.Parallel()
+	for _, version := range []string{newestVersion, "3.9.2"} {
+		t.Run(version, func(t *testing.T) {
+			beginParallel(t)
+			n := newNode(t, fetchKafka(t, version), 1, combinedRoles)
+			l := newMetadataLab(t, n)
+			l.bootstrapDynamic(t)
+
+			mustCommit := func(id string) {
+				eventually(t, id+" commits a transaction", func() error { return commitAs(t, l, id) })
+			}
+
+			mustCommit("old")
+			idle := connect(t, n.address(), kgo.TransactionalID("old"))
+			if _, _, err := idle.ProducerID(requestContext(t)); err != nil {
+				t.Fatalf("wait until the coordinator has completed the commit: %v", err)
+			}
+			state := filepath.Join(n.logDir, "__transaction_state-0")
+			outdated := filepath.Join(t.TempDir(), "state")
+			l.stop(t, n)
+			if err := os.CopyFS(outdated, os.DirFS(state)); err != nil {
+				t.Fatal(err)
+			}
+			l.start(t, n)
+			waitForBroker(t, n)
+			for range 20 {
+				mustCommit("old")
+			}
+
+			l.stop(t, n)
+			if err := errors.Join(os.RemoveAll(state), os.Rename(outdated, state)); err != nil {
+				t.Fatal(err)
+			}
+			l.start(t, n)
+			waitForBroker(t, n)
+			if err := commitAs(t, l, "old"); !errors.Is(err, kerr.InvalidProducerEpoch) {
+				t.Fatalf("the restarted producer got error %v, want INVALID_PRODUCER_EPOCH", err)
+			}
+
+			// If the partition also rejects the marker that aborts that transaction, the next start waits for it.
+			err := commitAs(t, l, "old")
+			if !errors.Is(err, kerr.InvalidProducerEpoch) && !errors.Is(err, context.DeadlineExceeded) {
+				t.Fatalf("after another restart, the producer got error %v, want the same error or a hang", err)
+			}
+			mustCommit("new")
+		})
+	}
+}
+
+// commitAs starts a producer with a transactional ID, and commits one record to the lab's first topic.
+func commitAs(t *testing.T, l *metadataLab, id string) error {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	defer cancel()
+	client := connect(t, l.broker.address(), kgo.TransactionalID(id))
+	defer client.Close()
+
+	// BeginTransaction would request the producer ID without a timeout.
+	if _, _, err := client.ProducerID(ctx); err != nil {
+		return err
+	}
+	if err := client.BeginTransaction(); err != nil {
+		return err
+	}
+	if err := client.ProduceSync(ctx, &kgo.Record{Topic: l.topics[0]}).FirstErr(); err != nil {
+		return err
+	}
+	return client.EndTransaction(ctx, kgo.TryCommit)
+}
