@@ -37,7 +37,7 @@ func newCreateTopicRequest(name string, configs map[string]string, replicas ...[
 }
 
 // createAssignedTopic creates a topic with one partition for each list of replicas. It
-// retries until the request succeeds.
+// retries until the topic exists.
 func createAssignedTopic(t *testing.T, client *kgo.Client, name string, configs map[string]string,
 	replicas ...[]int32,
 ) {
@@ -46,6 +46,9 @@ func createAssignedTopic(t *testing.T, client *kgo.Client, name string, configs 
 		response, err := newCreateTopicRequest(name, configs, replicas...).RequestWith(requestContext(t), client)
 		if err != nil {
 			return err
+		}
+		if response.Topics[0].ErrorCode == kerr.TopicAlreadyExists.Code {
+			return nil // an earlier attempt has succeeded, but its response was lost
 		}
 		return responseError(response.Topics[0].ErrorCode, response.Topics[0].ErrorMessage)
 	})
