@@ -48,7 +48,7 @@ func createAssignedTopic(t *testing.T, client *kgo.Client, name string, configs 
 			return err
 		}
 		if response.Topics[0].ErrorCode == kerr.TopicAlreadyExists.Code {
-			return nil // an earlier attempt has succeeded, but its response was lost
+			return nil // an earlier attempt can succeed although it returns an error
 		}
 		return responseError(response.Topics[0].ErrorCode, response.Topics[0].ErrorMessage)
 	})

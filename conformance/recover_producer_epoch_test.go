@@ -57,7 +57,7 @@ func TestLostProducerEpoch(t *testing.T) {
 				t.Fatalf("the restarted producer got error %v, want INVALID_PRODUCER_EPOCH", err)
 			}
 
-			// If the partition also rejects the marker that aborts that transaction, the next start waits for it.
+			// The next start can hang, probably because the partition also rejects the abort marker.
 			err := commitAs(t, l, "old")
 			if !errors.Is(err, kerr.InvalidProducerEpoch) && !errors.Is(err, context.DeadlineExceeded) {
 				t.Fatalf("after another restart, the producer got error %v, want the same error or a hang", err)
