@@ -1,12 +1,18 @@
 package facts
 
-import "github.com/kraftctl/kraftctl/inspect/revival"
+import (
+	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/inspect/revival"
+)
 
 // LaterRecords is what the quorum leader's metadata log shows after the end of a stopped broker's own log.
 type LaterRecords struct {
 	// RevivedTopicConfigs replaces [MetadataLog.RevivedTopicConfigs], because the broker replays its own
 	// records and these in one step.
 	RevivedTopicConfigs revival.Configs `json:"revivedTopicConfigs,omitempty"`
+
+	// DeletedTopics has the IDs of the topics in the broker's own metadata that these records delete.
+	DeletedTopics map[clusterid.ID]bool `json:"deletedTopics,omitempty"`
 
 	// UnfencedEpoch is the highest broker epoch with which the broker was unfenced, or 0. A snapshot does
 	// not show whether a fenced broker ever was, so a registration in it counts if the own log lacks it.

@@ -109,7 +109,7 @@ func probeLeader(
 		// The records that the node keeps do not vouch for its snapshot.
 		if probe.IsConfirmed && log.NewestSnapshot.Offset > 0 {
 			state, err := connector.ClusterState(options)
-			probe.IsConfirmed = err == nil && !mayHaveForeignSnapshot(log, &facts.Metadata{Image: state})
+			probe.IsConfirmed = err == nil && !mayHaveForeignSnapshot(n, &facts.Metadata{Image: state})
 		}
 	}
 	return facts.Observe(probe)
@@ -156,14 +156,19 @@ func needsComparison(n *facts.Node, probe leaderProbe, live *facts.Metadata) boo
 	if !probe.IsConfirmed || mayBeReplaced || needsRepair {
 		return true
 	}
-	return live != nil && mayHaveForeignSnapshot(log, live)
+	return live != nil && mayHaveForeignSnapshot(n, live)
 }
 
-// mayHaveForeignSnapshot reports whether log starts from a snapshot, and has other voters than the leader or
-// topics that the leader lacks. A snapshot can have the right epoch, and the contents of another history.
-func mayHaveForeignSnapshot(log *facts.MetadataLog, live *facts.Metadata) bool {
+// mayHaveForeignSnapshot reports whether the node's log starts from a snapshot, and has other voters than the
+// leader or topics that the leader lacks. A snapshot can have the right epoch, and the contents of another history.
+func mayHaveForeignSnapshot(n *facts.Node, live *facts.Metadata) bool {
+	log := n.MetadataLog.Value
 	hasOtherVoters := !slices.Equal(log.State.VoterKeys(), live.VoterKeys())
-	return log.NewestSnapshot.Offset > 0 && (hasOtherVoters || len(log.State.TopicsMissingFrom(live)) > 0)
+
+	// A topic whose deletion is in the leader's log belongs to the leader's history.
+	isUnexplained := func(id metadata.UUID) bool { return !n.LaterRecords.Value.DeletedTopics[id] }
+	hasOtherTopics := slices.ContainsFunc(log.State.TopicsMissingFrom(live), isUnexplained)
+	return log.NewestSnapshot.Offset > 0 && (hasOtherVoters || hasOtherTopics)
 }
 
 // addProvenDivergence adds what the probe has proved to the node's comparison. The leader's answer stands

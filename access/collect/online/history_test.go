@@ -70,6 +70,39 @@ func TestIsTruncationHarmless(t *testing.T) {
 	}
 }
 
+func TestMayHaveForeignSnapshot(t *testing.T) {
+	orders := &metadata.TopicRecord{Name: "orders", TopicId: metadata.UUID{1}}
+	payments := &metadata.TopicRecord{Name: "payments", TopicId: metadata.UUID{2}}
+	segment := &metalog.File{Name: metalog.ParseName(metalog.SegmentName(0))}
+	stateOf := func(topics ...*metadata.TopicRecord) *facts.Metadata {
+		state := image.NewBuilder(image.Options{})
+		for _, topic := range topics {
+			state.Apply(&metalog.Record{File: segment, Record: topic})
+		}
+		return &facts.Metadata{Image: state.Image()}
+	}
+	own := &facts.MetadataLog{State: stateOf(orders, payments), NewestSnapshot: metalog.Name{Offset: 10}}
+	deletesPayments := facts.Observe(facts.LaterRecords{DeletedTopics: map[clusterid.ID]bool{payments.TopicId: true}})
+
+	tests := []struct {
+		name  string
+		live  *facts.Metadata
+		later facts.Fact[facts.LaterRecords]
+		want  bool
+	}{
+		{name: "same topics", live: stateOf(orders, payments), want: false},
+		{name: "later records are unknown", live: stateOf(orders), want: true},
+		{name: "missing topic was deleted", live: stateOf(orders), later: deletesPayments, want: false},
+		{name: "one of two missing topics was deleted", live: stateOf(), later: deletesPayments, want: true},
+	}
+	for _, test := range tests {
+		node := &facts.Node{MetadataLog: facts.Observe(own), LaterRecords: test.later}
+		if got := mayHaveForeignSnapshot(node, test.live); got != test.want {
+			t.Errorf("%s: mayHaveForeignSnapshot() = %t, want %t", test.name, got, test.want)
+		}
+	}
+}
+
 func TestMayBeOtherMachine(t *testing.T) {
 	ownDisk := clusterid.ID{0: 1, 15: 1}
 	otherDisk := clusterid.ID{0: 1, 15: 2}

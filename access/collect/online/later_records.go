@@ -54,10 +54,11 @@ func needsLaterRecords(c *facts.Cluster, n *facts.Node) bool {
 func readLaterRecords(connector Connector, options kafka.Options, n *facts.Node) (facts.LaterRecords, error) {
 	own := n.MetadataLog.Value
 	s := laterScanner{
-		broker:     n.Settings().NodeID,
-		own:        own,
-		topicNames: map[metadata.UUID]string{},
-		configs:    revival.NewTracker(),
+		broker:        n.Settings().NodeID,
+		own:           own,
+		topicNames:    map[metadata.UUID]string{},
+		configs:       revival.NewTracker(),
+		deletedTopics: map[metadata.UUID]bool{},
 	}
 
 	err := kafka.ErrSendsSnapshot
@@ -69,7 +70,11 @@ func readLaterRecords(connector Connector, options kafka.Options, n *facts.Node)
 		s.configs = revival.NewTracker() // the broker discards its own records too
 		err = connector.ReadClusterLog(options, s.readState)
 	}
-	return facts.LaterRecords{RevivedTopicConfigs: s.configs.Revived(), UnfencedEpoch: s.unfencedEpoch}, err
+	return facts.LaterRecords{
+		RevivedTopicConfigs: s.configs.Revived(),
+		DeletedTopics:       s.deletedTopics,
+		UnfencedEpoch:       s.unfencedEpoch,
+	}, err
 }
 
 // A laterScanner derives [facts.LaterRecords] from the leader's records.
@@ -81,6 +86,7 @@ type laterScanner struct {
 	topicNames map[metadata.UUID]string
 
 	configs       *revival.Tracker
+	deletedTopics map[metadata.UUID]bool
 	unfencedEpoch int64
 }
 
@@ -131,16 +137,17 @@ func (s *laterScanner) apply(r *metalog.Record) {
 	}
 }
 
-// followTopics passes the deletions of topics to s.configs. The record of a deletion has only the topic's ID.
+// followTopics notes the deletions of topics. The record of a deletion has only the topic's ID.
 func (s *laterScanner) followTopics(record metadata.Record) {
 	switch record := record.(type) {
 	case *metadata.TopicRecord:
 		s.topicNames[record.TopicId] = strings.Clone(record.Name)
 	case *metadata.RemoveTopicRecord:
-		if name, isKnown := s.topicNames[record.TopicId]; isKnown {
-			s.configs.NoteDeletion(name)
-		} else if topic := s.own.State.Topics.ByID(record.TopicId); topic != nil {
+		if topic := s.own.State.Topics.ByID(record.TopicId); topic != nil {
+			s.deletedTopics[record.TopicId] = true
 			s.configs.NoteDeletion(topic.Name)
+		} else if name, isKnown := s.topicNames[record.TopicId]; isKnown {
+			s.configs.NoteDeletion(name)
 		}
 	}
 }

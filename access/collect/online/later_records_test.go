@@ -23,10 +23,12 @@ func TestLaterRecordsShowDeletedTopics(t *testing.T) {
 		name       string
 		own, later []metadata.Record
 		want       string
+		deletesOwn bool
 	}{
-		{"created while stopped", nil, []metadata.Record{create, configure, remove}, revived},
-		{"created before the stop", []metadata.Record{create}, []metadata.Record{configure, remove}, revived},
-		{"not deleted", nil, []metadata.Record{create, configure, removeOther}, "map[]"},
+		{"created while stopped", nil, []metadata.Record{create, configure, remove}, revived, false},
+		{"created before the stop", []metadata.Record{create}, []metadata.Record{configure, remove}, revived, true},
+		{"not deleted", nil, []metadata.Record{create, configure, removeOther}, "map[]", false},
+		{"other topic deleted", []metadata.Record{create}, []metadata.Record{removeOther}, "map[]", false},
 	}
 	segment := &metalog.File{Name: metalog.ParseName(metalog.SegmentName(0))}
 	for _, test := range tests {
@@ -35,15 +37,19 @@ func TestLaterRecordsShowDeletedTopics(t *testing.T) {
 			own.Apply(&metalog.Record{File: segment, Record: record})
 		}
 		s := laterScanner{
-			own:        &facts.MetadataLog{State: &facts.Metadata{Image: own.Image()}},
-			topicNames: map[metadata.UUID]string{},
-			configs:    revival.NewTracker(),
+			own:           &facts.MetadataLog{State: &facts.Metadata{Image: own.Image()}},
+			topicNames:    map[metadata.UUID]string{},
+			configs:       revival.NewTracker(),
+			deletedTopics: map[metadata.UUID]bool{},
 		}
 		for _, record := range test.later {
 			s.apply(&metalog.Record{File: segment, Record: record})
 		}
 		if got := fmt.Sprint(s.configs.Revived()); got != test.want {
 			t.Errorf("%s: the revived configs are %s, want %s", test.name, got, test.want)
+		}
+		if got := s.deletedTopics[create.TopicId]; got != test.deletesOwn {
+			t.Errorf("%s: deletedTopics has the topic = %t, want %t", test.name, got, test.deletesOwn)
 		}
 	}
 }
