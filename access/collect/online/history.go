@@ -160,12 +160,14 @@ func needsComparison(n *facts.Node, probe leaderProbe, live *facts.Metadata) boo
 }
 
 // mayHaveForeignSnapshot reports whether the node's log starts from a snapshot, and has other voters than the
-// leader or topics that the leader lacks. A snapshot can have the right epoch, and the contents of another history.
+// leader, or topics that the leader lacks and is not known to have deleted. A snapshot can have the right epoch,
+// and the contents of another history.
 func mayHaveForeignSnapshot(n *facts.Node, live *facts.Metadata) bool {
 	log := n.MetadataLog.Value
 	hasOtherVoters := !slices.Equal(log.State.VoterKeys(), live.VoterKeys())
 
-	// A topic whose deletion is in the leader's log belongs to the leader's history.
+	// A topic whose deletion is in the leader's log belongs to the leader's history. The deletions are known
+	// only if the comparison is repeated after [ReadLaterRecords], as ensure does.
 	isUnexplained := func(id metadata.UUID) bool { return !n.LaterRecords.Value.DeletedTopics[id] }
 	hasOtherTopics := slices.ContainsFunc(log.State.TopicsMissingFrom(live), isUnexplained)
 	return log.NewestSnapshot.Offset > 0 && (hasOtherVoters || hasOtherTopics)

@@ -83,6 +83,8 @@ func TestMayHaveForeignSnapshot(t *testing.T) {
 	}
 	own := &facts.MetadataLog{State: stateOf(orders, payments), NewestSnapshot: metalog.Name{Offset: 10}}
 	deletesPayments := facts.Observe(facts.LaterRecords{DeletedTopics: map[clusterid.ID]bool{payments.TopicId: true}})
+	withOtherVoters := stateOf(orders)
+	withOtherVoters.Voters = map[int32]*image.Voter{1: {ID: 1}}
 
 	tests := []struct {
 		name  string
@@ -94,6 +96,7 @@ func TestMayHaveForeignSnapshot(t *testing.T) {
 		{name: "later records are unknown", live: stateOf(orders), want: true},
 		{name: "missing topic was deleted", live: stateOf(orders), later: deletesPayments, want: false},
 		{name: "one of two missing topics was deleted", live: stateOf(), later: deletesPayments, want: true},
+		{name: "other voters", live: withOtherVoters, later: deletesPayments, want: true},
 	}
 	for _, test := range tests {
 		node := &facts.Node{MetadataLog: facts.Observe(own), LaterRecords: test.later}
