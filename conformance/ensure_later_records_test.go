@@ -19,11 +19,13 @@ import (
 // absenceLab has two brokers that apply retention within seconds. One of them misses some changes.
 type absenceLab struct {
 	host         *jvmHost
+	controller   *node
 	peer, absent *node
 	client       *kgo.Client // connected through peer
 }
 
-func newAbsenceLab(t *testing.T) *absenceLab {
+// newAbsenceLab starts the lab. Each configure function can first change the settings of all nodes.
+func newAbsenceLab(t *testing.T, configure ...func(...*node)) *absenceLab {
 	t.Helper()
 	k := fetchKafka(t, newestVersion)
 	brokers := newNodes(t, k, "broker", 11, 12)
@@ -31,8 +33,13 @@ func newAbsenceLab(t *testing.T) *absenceLab {
 		n.set(cleanupDelayKey, "1000")
 		n.set("log.retention.check.interval.ms", "500")
 	}
-	host := startInOneHost(t, newNode(t, k, 1, "controller"), brokers)
-	return &absenceLab{host: host, peer: brokers[0], absent: brokers[1], client: connect(t, brokers[0].address())}
+	lab := &absenceLab{controller: newNode(t, k, 1, "controller"), peer: brokers[0], absent: brokers[1]}
+	for _, change := range configure {
+		change(lab.controller, lab.peer, lab.absent)
+	}
+	lab.host = startInOneHost(t, lab.controller, brokers)
+	lab.client = connect(t, lab.peer.address())
+	return lab
 }
 
 func (lab *absenceLab) start(t *testing.T, nodes ...*node) {
@@ -69,15 +76,19 @@ func (lab *absenceLab) countOnAbsent(t *testing.T, topic string, want int) {
 }
 
 // TestTopicRecreatedWhileStopped deletes and creates a topic while one of its brokers is stopped. Only
-// the leader's log has those records.
+// the leader's log has those records. A broker with a snapshot must get the same refusal and fix, although
+// it has a topic that the leader lacks.
 func TestTopicRecreatedWhileStopped(t *testing.T) {
 	requireFullSuite(t)
 	t.Parallel()
-	for _, name := range []string{"fix", "override", "new disk"} {
+	for _, name := range []string{"fix", "snapshot", "override", "new disk"} {
 		t.Run(name, func(t *testing.T) {
 			beginParallel(t)
-			lab := newAbsenceLab(t)
+			lab := newAbsenceLab(t, allowAging)
 			n := lab.absent
+			if name == "snapshot" {
+				forceSnapshot(t, lab.client, lab.controller, lab.peer, n)
+			}
 			lab.deleteShortLivedTopic(t, "orders")
 			createAssignedTopic(t, lab.client, "orders", nil, []int32{11, 12})
 			producer := connect(t, lab.peer.address())
