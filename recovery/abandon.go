@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/recoveryepoch"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -20,7 +21,7 @@ import (
 // positive multiple of EpochStep.
 func CheckAbandonedEpochs(epochs []int32) error {
 	for _, epoch := range epochs {
-		if epoch < EpochStep || epoch%EpochStep != 0 {
+		if !recoveryepoch.IsSeed(epoch) {
 			return usageError("pass the new epoch from the \"Result\" line of the plan that you want to abandon",
 				"invalid value %d for --abandon-epoch: must be a positive multiple of %d", epoch, EpochStep)
 		}

@@ -9,8 +9,8 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/identity"
+	"github.com/kraftctl/kraftctl/internal/recoveryepoch"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -25,7 +25,7 @@ import (
 // logs). It is large because the lost voters may have reached epochs that no surviving log
 // shows, and their records must not be mistaken for the seed's. Up to Kafka 3.9, a voter
 // without a majority starts a new epoch every second.
-const EpochStep = timeline.RecoveryEpochStep
+const EpochStep = recoveryepoch.Step
 
 // metadataFolder is the prefix of the paths of the metadata log's files in a log directory.
 const metadataFolder = metalog.PartitionDir + "/"

@@ -3,6 +3,7 @@ package timeline
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/recoveryepoch"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
@@ -33,7 +34,7 @@ type duplicateFinder struct {
 
 // observeTakeover notes that the current record has replaced the registration of a node.
 func (o *observer) observeTakeover(node int32, old, current process) {
-	if o.recent == nil || old.incarnation == current.incarnation || isRecoveryEpoch(o.step.Epoch) {
+	if o.recent == nil || old.incarnation == current.incarnation || recoveryepoch.IsSeed(o.step.Epoch) {
 		return
 	}
 	f := &o.recent.duplicates

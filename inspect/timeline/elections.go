@@ -3,6 +3,7 @@ package timeline
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/internal/recoveryepoch"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -39,7 +40,7 @@ type electedPartition struct {
 
 // observeOutage records that a partition has lost its leader.
 func (f *electionFinder) observeOutage(step *metalog.Step) {
-	if !isRecoveryEpoch(step.Epoch) {
+	if !recoveryepoch.IsSeed(step.Epoch) {
 		f.outageEpoch = step.Epoch
 	}
 }
@@ -49,8 +50,8 @@ func (f *electionFinder) observeElection(step *metalog.Step, topic *image.Topic,
 	// The only replica of a partition is elected in this way after every crash, and truncates no other log.
 	// Until the first outage after a recovery, the last known leaders are those of the recovery plan.
 	isLastKnownLeader := slices.Contains(before.LastKnownELR, after.Leader)
-	isPlanned := IsRecoveryBetween(f.outageEpoch, step.Epoch)
-	if isRecoveryEpoch(step.Epoch) || isLastKnownLeader && (len(after.Replicas) == 1 || isPlanned) {
+	isPlanned := recoveryepoch.IsBetween(f.outageEpoch, step.Epoch)
+	if recoveryepoch.IsSeed(step.Epoch) || isLastKnownLeader && (len(after.Replicas) == 1 || isPlanned) {
 		return
 	}
 

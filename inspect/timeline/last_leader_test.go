@@ -4,12 +4,13 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kraftctl/kraftctl/internal/recoveryepoch"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 func TestElectionFinder(t *testing.T) {
-	const recovered = RecoveryEpochStep
+	const recovered = recoveryepoch.Step
 	replicas := []int32{1, 2, 3, 4}
 	lastKnown := image.Partition{Replicas: replicas, LastKnownELR: []int32{1}}
 	outOfSync := image.Partition{Replicas: replicas, ISR: []int32{2}}

@@ -14,8 +14,8 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/inspect/load"
 	"github.com/kraftctl/kraftctl/inspect/load/survey"
-	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/recoveryepoch"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -179,7 +179,7 @@ func setSurvey(l *facts.MetadataLog, node *facts.Node, result survey.Result) {
 
 // addVoterDirectories sets VoterDirectories. It skips damage, which the survey of the log reports.
 func addVoterDirectories(l *facts.MetadataLog, log *metalog.Log, node *facts.Node) error {
-	if !timeline.IsRecoveryBetween(0, l.EndEpoch) || !node.LacksVoterDisk(l.State.Image) {
+	if !recoveryepoch.IsBetween(0, l.EndEpoch) || !node.LacksVoterDisk(l.State.Image) {
 		return nil
 	}
 	add := func(voters *metadata.VotersRecord) {

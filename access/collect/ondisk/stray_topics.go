@@ -6,7 +6,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/recoveryepoch"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -40,8 +40,7 @@ func explainStrayTopics(node *facts.Node, log *metalog.Log) {
 			delete(unrecorded, record.TopicId)
 		case *metadata.RemoveTopicRecord:
 			// A recovery removes a topic to restore another with its name, which no operator has asked for.
-			isRecovery := r.Epoch%timeline.RecoveryEpochStep == 0
-			if strays[record.TopicId] && !isRecovery {
+			if strays[record.TopicId] && !recoveryepoch.IsSeed(r.Epoch) {
 				node.DeletedStrayTopics = append(node.DeletedStrayTopics, record.TopicId)
 			}
 		case *metadata.ZkMigrationStateRecord:

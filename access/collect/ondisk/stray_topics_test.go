@@ -5,7 +5,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/recoveryepoch"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/testkit/lab"
 )
@@ -33,7 +33,7 @@ func TestExplainStrayTopics(t *testing.T) {
 		},
 		{
 			name: "replaced by a recovery",
-			node: elected().Append(1, created).Append(timeline.RecoveryEpochStep, removed),
+			node: elected().Append(1, created).Append(recoveryepoch.Step, removed),
 		},
 		{name: "migrated", node: elected().Append(1, &metadata.ZkMigrationStateRecord{ZkMigrationState: 1})},
 	}

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/access/collect/facts"
-	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/recoveryepoch"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -16,7 +16,7 @@ import (
 
 // addSuccession sets Succession. It skips damage, which the survey of the log reports.
 func addSuccession(l *facts.MetadataLog, log *metalog.Log, node *facts.Node) error {
-	recoveryEpoch := l.EndEpoch - l.EndEpoch%timeline.RecoveryEpochStep
+	recoveryEpoch := recoveryepoch.LatestSeed(l.EndEpoch)
 	from, reachesRecovery := offsetBeforeEpochEnds(log, recoveryEpoch)
 	if recoveryEpoch <= 0 || !reachesRecovery {
 		return nil

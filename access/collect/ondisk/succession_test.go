@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/recoveryepoch"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -37,7 +37,7 @@ func TestSuccession(t *testing.T) {
 		{nil, []string{"a", "b"}, facts.Succession{}},
 	}
 	for _, test := range tests {
-		const recovered = timeline.RecoveryEpochStep + 1
+		const recovered = recoveryepoch.Step + 1
 		var segment metalog.BatchBuilder
 		register := func(epoch int32, registrations []string) {
 			const versionWithDisks = 3

@@ -9,8 +9,8 @@ import (
 	"github.com/kraftctl/kraftctl/access/kafka"
 	"github.com/kraftctl/kraftctl/access/quorum"
 	"github.com/kraftctl/kraftctl/access/source"
-	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/identity"
+	"github.com/kraftctl/kraftctl/internal/recoveryepoch"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -64,7 +64,7 @@ func (n *Node) Settings() *config.Node {
 // leader, only the log shows the voters of a dynamic quorum. An observer may be a replaced voter,
 // and after a recovery, any node may be the old machine of a replaced one.
 func (c *Cluster) NeedsLogOf(node *Node) bool {
-	isRecovered := c.Metadata.Known() && timeline.IsRecoveryBetween(0, c.Metadata.Value.Provenance.Epoch)
+	isRecovered := c.Metadata.Known() && recoveryepoch.IsBetween(0, c.Metadata.Value.Provenance.Epoch)
 	return !node.Ready || node.IsPassedAsDirectory || len(c.Nodes)+len(c.Disks) > 1 || isRecovered ||
 		c.LeaderRoute() == nil || node.IsObserver || node.hasSuspectSnapshot(c.Metadata)
 }

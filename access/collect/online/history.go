@@ -13,7 +13,7 @@ import (
 	"github.com/kraftctl/kraftctl/access/kafka"
 	"github.com/kraftctl/kraftctl/access/quorum"
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/recoveryepoch"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -118,7 +118,7 @@ func probeLeader(
 // mayBeOtherMachine reports whether the leader's status suggests that the node is not the member with its ID.
 // The checks see that status only if the logs are compared.
 func mayBeOtherMachine(n *facts.Node, status *quorum.Status) bool {
-	isRecovered := timeline.IsRecoveryBetween(0, status.LeaderEpoch)
+	isRecovered := recoveryepoch.IsBetween(0, status.LeaderEpoch)
 	isActive := status.Follower(n.Settings().NodeID) != nil
 	return isOfOtherCluster(n, status) || isActive || isRecovered && n.LacksReportedVoterDisk(status)
 }
@@ -151,7 +151,7 @@ func isTruncationHarmless(log *metalog.Log, newestSnapshot metalog.Name, lastKep
 // leader's metadata, or nil if it has not been fetched.
 func needsComparison(n *facts.Node, probe leaderProbe, live *facts.Metadata) bool {
 	log := n.MetadataLog.Value
-	mayBeReplaced := timeline.IsRecoveryBetween(log.EndEpoch, probe.LeaderEpoch) || n.IsBehindFollower(probe.status)
+	mayBeReplaced := recoveryepoch.IsBetween(log.EndEpoch, probe.LeaderEpoch) || n.IsBehindFollower(probe.status)
 	needsRepair := log.SnapshotFault.Is(metalog.OtherHistory) || log.NeedsOtherCopy()
 	if !probe.IsConfirmed || mayBeReplaced || needsRepair {
 		return true

@@ -8,8 +8,8 @@ import (
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/access/quorum"
 	"github.com/kraftctl/kraftctl/clusterid"
-	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/recoveryepoch"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -125,8 +125,8 @@ func TestMayBeOtherMachine(t *testing.T) {
 		want        bool
 	}{
 		{"stopped voter", lab.ClusterID, 2, ownDisk, never, false},
-		{"stopped voter after a recovery", lab.ClusterID, timeline.RecoveryEpochStep + 2, ownDisk, never, false},
-		{"replaced voter after a recovery", lab.ClusterID, timeline.RecoveryEpochStep + 2, otherDisk, never, true},
+		{"stopped voter after a recovery", lab.ClusterID, recoveryepoch.Step + 2, ownDisk, never, false},
+		{"replaced voter after a recovery", lab.ClusterID, recoveryepoch.Step + 2, otherDisk, never, true},
 		{"node ID in use", lab.ClusterID, 2, ownDisk, 0, true},
 		{"other cluster", otherDisk.String(), 2, ownDisk, never, true},
 	}

@@ -4,7 +4,7 @@ package infer
 
 import (
 	"github.com/kraftctl/kraftctl/diagnose/check"
-	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/recoveryepoch"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
@@ -21,5 +21,5 @@ func hasMissedRecovery(n *check.Node, currentEpoch int32) bool {
 	if fault := n.Log.SnapshotFault; fault.Is(metalog.OtherHistory) {
 		epoch = min(epoch, metalog.ParseName(fault.Snapshots[0]).Epoch)
 	}
-	return timeline.IsRecoveryBetween(epoch, currentEpoch)
+	return recoveryepoch.IsBetween(epoch, currentEpoch)
 }

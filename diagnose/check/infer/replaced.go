@@ -11,8 +11,8 @@ import (
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/diagnose/check"
-	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/identity"
+	"github.com/kraftctl/kraftctl/internal/recoveryepoch"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -182,9 +182,9 @@ func GatherReplacementSigns(p *check.Pass, n *check.Node) ReplacementSigns {
 	lacksVoterDisk := n.Facts.LacksVoterDisk(state) || n.Facts.LacksReportedVoterDisk(status)
 	signs := ReplacementSigns{
 		nodeID:              n.NodeID,
-		isRecovered:         timeline.IsRecoveryBetween(0, epoch),
+		isRecovered:         recoveryepoch.IsBetween(0, epoch),
 		MissedRecovery:      hasMissedRecovery(n, epoch),
-		endsBeforeRecovery:  timeline.IsRecoveryBetween(n.Log.EndEpoch, epoch),
+		endsBeforeRecovery:  recoveryepoch.IsBetween(n.Log.EndEpoch, epoch),
 		predatesRecovery:    predatesRecovery(n),
 		isVoter:             voter != nil && n.Facts.DirectoryWithID(voter.Directory) != nil,
 		hasOtherVoter:       n.IsController() && lacksVoterDisk,

@@ -8,7 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/access/quorum"
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/diagnose/check"
-	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/recoveryepoch"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/release"
@@ -28,7 +28,7 @@ func stoppedNode(id int32, disk clusterid.ID, log facts.MetadataLog) *facts.Node
 
 // TestReplacementVerdict judges each disk of node 2 after a recovery in which the node was replaced.
 func TestReplacementVerdict(t *testing.T) {
-	const recovered = timeline.RecoveryEpochStep + 1
+	const recovered = recoveryepoch.Step + 1
 	old, replacement, fresh := clusterid.ID{1}, clusterid.ID{2}, clusterid.ID{3}
 	tests := []struct {
 		name             string

@@ -8,8 +8,8 @@ import (
 	"github.com/kraftctl/kraftctl/diagnose/check/infer"
 	"github.com/kraftctl/kraftctl/diagnose/check/infer/peering"
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/identity"
+	"github.com/kraftctl/kraftctl/internal/recoveryepoch"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
@@ -32,7 +32,7 @@ func simulateElection(p *check.Pass) {
 	live := p.Cluster.LiveMetadata
 	meetsOldQuorum := func(n *check.Node) bool {
 		liveEpoch := live.Value.Provenance.Epoch // not positive if it is unknown, as in a broker's answers
-		return liveEpoch > 0 && timeline.IsRecoveryBetween(liveEpoch, n.Log.EndEpoch)
+		return liveEpoch > 0 && recoveryepoch.IsBetween(liveEpoch, n.Log.EndEpoch)
 	}
 	if live.Known() && !slices.ContainsFunc(p.Nodes, meetsOldQuorum) {
 		p.Metadata = live.Value.Image

@@ -13,8 +13,8 @@ import (
 	"github.com/kraftctl/kraftctl/diagnose/check/clusterrules"
 	"github.com/kraftctl/kraftctl/diagnose/check/infer"
 	"github.com/kraftctl/kraftctl/inspect/copies"
-	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/recoveryepoch"
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -165,7 +165,7 @@ func contradictsLeaderFinding(p *check.Pass, n *check.Node) finding.Finding {
 // leaderPredatesRecovery reports whether the node's log has a recovery that the leader has not seen.
 // The comparison with the leader must be known.
 func leaderPredatesRecovery(n *check.Node) bool {
-	return timeline.IsRecoveryBetween(n.Facts.LeaderComparison.Value.Leader.LeaderEpoch, n.Log.EndEpoch)
+	return recoveryepoch.IsBetween(n.Facts.LeaderComparison.Value.Leader.LeaderEpoch, n.Log.EndEpoch)
 }
 
 // oldQuorumFinding describes a recovered node that meets the quorum which was declared dead. Adopting
@@ -189,7 +189,7 @@ func oldQuorumFinding(n *check.Node) finding.Finding {
 		Thenf("Run 'kraftctl doctor' on each node of the old quorum, before that node runs again.")
 
 	// Once the recovered quorum has elected a leader, clients may have used it.
-	if hasOnlySeed := n.Log.EndEpoch%timeline.RecoveryEpochStep == 0; hasOnlySeed {
+	if hasOnlySeed := recoveryepoch.IsSeed(n.Log.EndEpoch); hasOnlySeed {
 		f.Fix = f.Fix.Casef("To keep the old quorum").Thenf("Roll back the recovery.").See("roll-back-recovery")
 	}
 	return f
