@@ -80,3 +80,16 @@ func TestCautionFollowsTheKey(t *testing.T) {
 		}
 	}
 }
+
+// TestSafeFixesHaveNoCaution covers the fixes that name a key with a caution, but cannot lose data.
+func TestSafeFixesHaveNoCaution(t *testing.T) {
+	for _, slug := range []string{"data-dir-shared", "unclean-leader-election"} {
+		rule, _ := rules.Lookup(slug)
+		report := checkFiles(t, filesOf(rule.Bad), validate.Options{Release: rule.Until, Profile: rule.Profile})
+		for _, fix := range []finding.Fix{lastFindingOfRule(t, report, slug).Fix, finding.Lines(rule.Fix)} {
+			if len(fix.Steps()) != 1 {
+				t.Errorf("%s has the fix %q, want one step and no caution", slug, fix)
+			}
+		}
+	}
+}

@@ -44,7 +44,6 @@ var maySearchMessages = map[string]string{
 	"internal/finding/fix.go":                            "does not repeat a warning",
 	"access/source/pods.go":                              "does not repeat the name of a pod",
 	"validate/rules/refusal.go":                          "does not repeat a key",
-	"validate/model/caution.go":                          "does not repeat a caution",
 	"validate/rules/syntax.go":                           "does not repeat a value with a joined secret",
 
 	// This file rewords a fix, and decides nothing else.

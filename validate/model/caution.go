@@ -43,6 +43,9 @@ var keyCautions = []struct {
 
 // WithCautions returns the fix of a finding, followed by the cautions that it lacks.
 func (f *Draft) WithCautions(fix finding.Fix) finding.Fix {
+	if f.NeedsNoCaution {
+		return fix
+	}
 	if f.Origin.changesVoters {
 		fix = withCaution(fix, VotersCaution)
 
@@ -65,7 +68,7 @@ func WithKeyCautions(fix finding.Fix, key string) finding.Fix {
 
 // withCaution ends fix with a caution, unless the fix already has it.
 func withCaution(fix finding.Fix, caution string) finding.Fix {
-	if strings.Contains(fix.Text, caution) {
+	if slices.ContainsFunc(fix.Steps(), func(step finding.Step) bool { return step.Text == caution }) {
 		return fix
 	}
 	return fix.Finally().Then(finding.Advice(caution))
@@ -74,10 +77,6 @@ func withCaution(fix finding.Fix, caution string) finding.Fix {
 // cautionsFor returns the cautions for a finding's key, and for the keys that its fix names, as
 // properties or as variables.
 func cautionsFor(key, fix string) []string {
-	if strings.Contains(fix, "unclean.leader.election.enable=false") || strings.Contains(fix, "that has never run") {
-		return nil // such a change deletes nothing
-	}
-
 	words := strings.FieldsFunc(key+" "+fix, func(r rune) bool {
 		return !unicode.IsLetter(r) && r != '.' && r != '_'
 	})

@@ -51,6 +51,9 @@ type Rule struct {
 
 	changesVoters bool // the rule's page has the paragraph "Changes: voters"
 
+	// NeedsNoCaution is [Draft.NeedsNoCaution] for the rule's page and for all of its findings.
+	NeedsNoCaution bool `json:"-"`
+
 	// BeforeFormatting means that the rule also runs before a node is formatted.
 	BeforeFormatting bool `json:"-"`
 
@@ -116,6 +119,9 @@ func (r *Rule) setDescription(comment string) {
 		}
 	}
 
+	if r.NeedsNoCaution {
+		return
+	}
 	cautions := cautionsFor("", r.Fix)
 	if r.changesVoters {
 		cautions = append(cautions, VotersCaution)

@@ -95,16 +95,16 @@ func checkVotersByIP(n *model.Node, r *model.Rule) {
 }
 
 var uncleanLeaderElectionRule = &model.Rule{
-	Rule:      warning("unclean-leader-election"),
-	Profile:   model.Production,
-	CheckNode: checkUncleanLeaderElection,
+	Rule:           warning("unclean-leader-election"),
+	Profile:        model.Production,
+	CheckNode:      checkUncleanLeaderElection,
+	NeedsNoCaution: true, // disabling unclean elections deletes nothing
 }
 
 // checkUncleanLeaderElection reports nodes that allow an out-of-sync replica to become leader.
 func checkUncleanLeaderElection(n *model.Node, r *model.Rule) {
-	const key = "unclean.leader.election.enable"
-	if n.IsSet(key) && n.Bool(key) {
-		r.Report(n, key, "unclean.leader.election.enable is true")
+	if n.IsSet(uncleanKey) && n.Bool(uncleanKey) {
+		r.Report(n, uncleanKey, "unclean.leader.election.enable is true")
 	}
 }
 
