@@ -6,6 +6,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/validate"
 )
 
 // storageLayout is the part of a Compose service that the storage fixes edit.
@@ -139,6 +143,68 @@ func TestStorageFixesLeadToDataOfBase(t *testing.T) {
 	for _, f := range found {
 		if head.apply(f.Fix.Text).logDirs != data+"/old" {
 			t.Errorf("%s: got fix %q, want the directory of the base", f.Rule, f.Fix.Text)
+		}
+	}
+}
+
+// TestStorageFixesOfPods follows the fixes that put the data of a pod on a claim.
+func TestStorageFixesOfPods(t *testing.T) {
+	const manifest = `apiVersion: apps/v1
+kind: %s
+metadata: {name: kafka}
+spec:
+  #STRATEGY
+  template:
+    spec:
+      securityContext: {fsGroup: 1000}
+      containers:
+        - name: kafka
+          image: apache/kafka:4.0.0
+          readinessProbe: {tcpSocket: {port: 9093}}
+          env:
+            - {name: KAFKA_NODE_ID, value: '1'}
+            - {name: KAFKA_PROCESS_ROLES, value: controller}
+            - {name: KAFKA_CONTROLLER_QUORUM_VOTERS, value: '1@localhost:9093'}
+            - {name: KAFKA_CONTROLLER_LISTENER_NAMES, value: CONTROLLER}
+            - {name: KAFKA_LISTENERS, value: 'CONTROLLER://:9093'}
+            - {name: KAFKA_LOG_DIRS, value: %s}
+          volumeMounts: [%s]
+      volumes: [{name: data, %s}]
+`
+	const (
+		claim    = "persistentVolumeClaim: {claimName: data}"
+		recreate = "strategy: {type: Recreate}"
+		dataDir  = "/var/lib/kafka/data"
+	)
+	mountAt := func(target string) string { return "{name: data, mountPath: " + target + ", subPath: kraft}" }
+
+	// The fix leads to fixedDir, on fixedVolume.
+	tests := []struct{ rule, dir, mount, volume, fixedDir, fixedVolume string }{
+		{"data-not-on-volume", "/tmp/a", mountAt(dataDir), claim, dataDir, claim},
+		{"data-not-on-volume", dataDir, mountAt("/var/lib/kafka"), claim, dataDir, claim},
+		{"data-not-on-volume", dataDir, "", claim, dataDir, claim},
+		{"data-not-on-volume", "/tmp/a", mountAt(dataDir), "hostPath: {path: /a}", dataDir, "hostPath: {path: /a}"},
+		{"data-in-pod", dataDir, mountAt(dataDir), "emptyDir: {}", dataDir, claim},
+	}
+	check := func(text string) []finding.Finding {
+		return checkFiles(t, []exampleFile{{"kafka.yaml", text}}, validate.Options{Release: release.V4_0}).Findings
+	}
+	for _, test := range tests {
+		for _, workload := range [][2]string{{"Deployment", ""}, {"Deployment", recreate}, {"StatefulSet", ""}} {
+			write := func(dir, mount, volume string) string {
+				text := fmt.Sprintf(manifest, workload[0], dir, mount, volume)
+				return strings.Replace(text, "#STRATEGY", workload[1], 1)
+			}
+			found := findingsOfRule(check(write(test.dir, test.mount, test.volume)), test.rule)
+			if len(found) != 1 {
+				t.Fatalf("%v with %v: got %v, want one finding", workload, test, found)
+			}
+
+			wouldHang := len(findingsOfRule(check(write(test.fixedDir, mountAt(dataDir), test.fixedVolume)),
+				"pods-never-ready")) > 0
+			if fix := found[0].Fix.Text; strings.Contains(fix, recreate) != wouldHang {
+				t.Errorf("%v with %v: got the fix %q, want the strategy: %t", workload, test, fix, wouldHang)
+			}
 		}
 	}
 }

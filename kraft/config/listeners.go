@@ -50,9 +50,10 @@ func (c *checker) readInterBrokerListener() bool {
 		return true
 	}
 	if c.isConfigured(InterBrokerProtocolKey) {
-		c.fail(InterBrokerProtocolKey,
+		problem := c.fail(InterBrokerProtocolKey,
 			"Only one of inter.broker.listener.name and security.inter.broker.protocol should be set.",
 			"remove security.inter.broker.protocol; listener.security.protocol.map sets the listener's protocol")
+		problem.Headline = InterBrokerKey + " and " + InterBrokerProtocolKey + " must not both be set"
 		c.failed[InterBrokerKey] = true // later steps cannot rely on either key
 		return false
 	}

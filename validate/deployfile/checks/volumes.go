@@ -112,6 +112,7 @@ func (d *deployment) checkUnmountedClaims() []finding.Finding {
 	message := fmt.Sprintf("Kafka writes to %s, but volume %s is missing from volumeMounts", dir, claim.Value)
 	faults := deployed.OneFault(deployed.DataNotOnVolume, "log.dirs", claim.Place, message, fix)
 	faults[0].Severity = finding.Error
+	faults[0].Fix = faults[0].Fix.Then(d.adviseStrategy())
 	return faults
 }
 
@@ -220,6 +221,9 @@ func (d *deployment) describeUnusedVolume(m container.Mount) finding.Finding {
 
 	fault := deployed.OneFault(deployed.DataNotOnVolume, "log.dirs", m.Place, message, "")[0]
 	fault.Fix = d.adviseUsing(m)
+	if isClaim(m.Source) || !hasOnlyLogDir(d.config, d.storage) {
+		fault.Fix = fault.Fix.Then(d.adviseStrategy())
+	}
 	if isNamedForData(d.Family, m) {
 		fault.Severity = finding.Error
 	}
@@ -287,20 +291,37 @@ func mountTargetFor(family *images.Family, current container.Mount, dir string) 
 	return cmp.Or(anonymousVolumeBetween(family, cmp.Or(current.Target, "/"), dir), dir)
 }
 
-// checkRollingUpdate reports a Deployment whose updates hang. By default, Kubernetes stops
-// the old pod only after the new pod is ready, but the old pod holds the disk.
+const recreateStep = "Set strategy: {type: Recreate} in the Deployment, or use a StatefulSet."
+
+func isClaim(source string) bool { return strings.HasPrefix(source, container.ClaimSourcePrefix) }
+
+// waitsForNewPod reports whether an update stops the old pod only after the new pod is ready, which is
+// the default for a Deployment.
+func (d *deployment) waitsForNewPod() bool {
+	return d.Pod != nil && d.Pod.RollingUpdate != nil && d.HasKnownImage
+}
+
+// checkRollingUpdate reports a Deployment whose updates hang, because the old pod holds the disk.
 func (d *deployment) checkRollingUpdate() []finding.Finding {
-	if d.Pod == nil || d.Pod.RollingUpdate == nil || !d.HasKnownImage {
+	if !d.waitsForNewPod() {
 		return nil
 	}
 
 	for _, dir := range sliceutil.SortedKeys(d.storage) {
-		source := d.storage[dir].Source
-		if strings.HasPrefix(source, container.ClaimSourcePrefix) {
+		if source := d.storage[dir].Source; isClaim(source) {
 			return deployed.OneFault(deployed.NeverReady, "strategy", d.Pod.RollingUpdate.Place,
 				"rolling updates will hang because the old pod holds "+source+" until the new pod is ready",
-				"Set strategy: {type: Recreate} in the Deployment, or use a StatefulSet.")
+				recreateStep)
 		}
 	}
 	return nil
+}
+
+// adviseStrategy returns the step that must follow the advice to put data on a claim. It is empty if
+// updates cannot hang, or if [deployment.checkRollingUpdate] already reports that they do.
+func (d *deployment) adviseStrategy() finding.Fix {
+	if !d.waitsForNewPod() || d.checkRollingUpdate() != nil {
+		return finding.Fix{}
+	}
+	return finding.Advice(recreateStep + " Otherwise, the old pod will hold the volume, and updates will hang.")
 }

@@ -51,18 +51,10 @@ func addContainer(w *workspace.Workspace, r *workspace.Draft, c *container.Conta
 	leftOutBefore := len(r.LeftOut)
 	mountedBefore := len(r.Mounted)
 	readContainer(w, r, c)
-	wasLeftOut := len(r.LeftOut) > leftOutBefore
 	wasIgnored := r.Err == nil && containerCount(r) == countBefore
 
-	hostConfig := c.HostConfigSource()
-	switch {
-	case wasLeftOut && hostConfig != "" && onlyStartsServer(c):
-		// The mounted file is the whole configuration, so the node can be checked through
-		// that file and need not be left out after all.
-		r.LeftOut = r.LeftOut[:leftOutBefore]
-		addMounted(r, c.Name, hostConfig, "")
-	case wasIgnored && looksLikeNode(c) && (c.Pod == nil || !c.Pod.MountsNodeConfigMap()):
-		if hostConfig != "" {
+	if wasIgnored && looksLikeNode(c) && (c.Pod == nil || !c.Pod.MountsNodeConfigMap()) {
+		if hostConfig := c.HostConfigSource(); hostConfig != "" {
 			addMounted(r, c.Name, hostConfig, whyMountMayChange(c))
 		} else {
 			r.LeaveOutBecause(c.Name, whyUnchecked(c))
