@@ -40,12 +40,13 @@ func WithoutIgnored(skipped []finding.Skipped, settings *Settings) []finding.Ski
 	})
 }
 
-// WithoutIgnoredInvalid deletes the invalid files that settings, which may be nil, exempt by their
-// paths, such as the fixtures of a test. An entry for all files accepts only what is unknown.
+// WithoutIgnoredInvalid deletes the invalid files for which settings, which may be nil, ignore every rule,
+// such as the fixtures of a test. An entry for [NotCheckedRule] or for all files accepts only what is
+// unknown, and must not hide a later syntax error.
 func WithoutIgnoredInvalid(sources []find.Source, settings *Settings) []find.Source {
-	selectsFiles := func(i Ignore) bool { return i.Path != "" || i.File != "" }
+	exemptsFile := func(i Ignore) bool { return (i.Path != "" || i.File != "") && i.oldValue() == "" }
 	return slices.DeleteFunc(sources, func(s find.Source) bool {
-		return s.IsInvalid && slices.ContainsFunc(settings.ignoresFor(NotCheckedRule, s.Path), selectsFiles)
+		return s.IsInvalid && slices.ContainsFunc(settings.ignoresFor(anyRule, s.Path), exemptsFile)
 	})
 }
 
@@ -55,9 +56,18 @@ var plainPath = text.LazyRegexp(`^[\w./][\w./-]*$`)
 // ExemptionFor returns the entry for the ignore list of r.SettingsFile that exempts the file of an
 // entry of NotChecked, and no other file. The exemption works from every working directory.
 func (r *Report) ExemptionFor(skipped finding.Skipped) string {
-	name := relativeToSettings(r.SettingsFile, cmp.Or(skipped.Project, skipped.File))
+	return r.ignoreEntry(NotCheckedRule, cmp.Or(skipped.Project, skipped.File))
+}
+
+// ExemptionForInvalid is like [Report.ExemptionFor] for a file that [File.IsInvalid] marks.
+func (r *Report) ExemptionForInvalid(file File) string {
+	return r.ignoreEntry(strconv.Quote(anyRule), file.Path)
+}
+
+func (r *Report) ignoreEntry(rule, file string) string {
+	name := relativeToSettings(r.SettingsFile, file)
 	if !plainPath().MatchString(name) || strings.EqualFold(name, "null") {
 		name = strconv.Quote(name)
 	}
-	return fmt.Sprintf("{rule: %s, file: %s}", NotCheckedRule, name)
+	return fmt.Sprintf("{rule: %s, file: %s}", rule, name)
 }

@@ -62,10 +62,15 @@ func allFindings(report *validate.Report) []finding.Finding {
 	var all []finding.Finding
 	for _, file := range report.Files {
 		if file.Error != "" {
+			message := "cannot read the file: " + file.Error
+			if file.IsInvalid {
+				message += ". If the file is invalid on purpose, add this entry to the ignore list in " +
+					settingsFile(report) + ": " + report.ExemptionForInvalid(file)
+			}
 			all = append(all, finding.Finding{
 				Rule:     unreadableRule,
 				Severity: finding.Error,
-				Message:  "cannot read the file: " + file.Error,
+				Message:  message,
 				Place:    finding.Place{File: file.Path, Line: 1},
 			})
 		}

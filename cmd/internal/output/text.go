@@ -33,9 +33,14 @@ func Text(out io.Writer, report *validate.Report, o Options) error {
 	t := textReport{palette: newPalette(o.Color)}
 	for _, file := range report.Files {
 		if file.Error != "" {
-			t.printf("%s %s cannot read the file: %s\n\n",
+			t.printf("%s %s cannot read the file: %s\n",
 				t.place(position(finding.Place{File: file.Path})+":"), t.severity[finding.Error]("error:"),
 				plain(file.Error))
+			if file.IsInvalid {
+				t.printf("If the file is invalid on purpose, add this to %s:\nignore:\n  - %s\n",
+					settingsFile(report), plain(report.ExemptionForInvalid(file)))
+			}
+			t.b.WriteByte('\n')
 		}
 	}
 
