@@ -8,6 +8,7 @@ package conformance
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -17,6 +18,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -388,5 +390,145 @@ func TestPrincipalMapping(t *testing.T) {
 		if known < len(rules)/3 {
 			t.Errorf("MapSubject knows the result of %d of %d rules for %q, want a third", known, len(rules), subject)
 		}
+	}
+}
+
+// newSplitCluster returns a formatted, stopped controller and two brokers. configure may change each node.
+func newSplitCluster(t *testing.T, version string, configure func(*node)) (controller *node, brokers []*node) {
+	t.Helper()
+	k := fetchKafka(t, version)
+	controller = newNode(t, k, 1, "controller")
+	brokers = newNodes(t, k, "broker", 11, 12)
+	nodes := append([]*node{controller}, brokers...)
+	for _, n := range nodes {
+		configure(n)
+	}
+	staticQuorum(t, nodes...)
+	for _, n := range nodes {
+		n.format(t)
+	}
+	return controller, brokers
+}
+
+// TestControllerAllowsEveryone lets a user without ACLs delete a topic through a broker that denies
+// such users.
+func TestControllerAllowsEveryone(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	const key = "allow.everyone.if.no.acl.found"
+	controller, brokers := newSplitCluster(t, newestVersion, func(n *node) {
+		n.set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
+		n.set("super.users", "User:ANONYMOUS")
+		n.set(key, fmt.Sprint(n.isController()))
+	})
+	broker := brokers[0]
+	mustAdvise(t, "authorizer-differs", "Set "+key+"=false on all controllers", controller, broker)
+	startAll(t, controller, broker)
+
+	admin := connect(t, broker.address())
+	guest := kadm.UpsertSCRAM{User: "guest", Mechanism: kadm.ScramSha256, Iterations: 4096, Password: "secret"}
+	if _, err := kadm.NewClient(admin).AlterUserSCRAMs(requestContext(t), nil, []kadm.UpsertSCRAM{guest}); err != nil {
+		t.Fatal(err)
+	}
+	deleteAsGuest := func(topic string) (result error) {
+		createTopic(t, admin, topic, 1)
+		client := kadm.NewClient(connect(t, loopback(broker.saslPort), scramLogin(guest.User, guest.Password)))
+		eventually(t, "the guest gets an answer", func() error {
+			responses, err := client.DeleteTopics(requestContext(t), topic)
+			result = responses.Error()
+			return err
+		})
+		return result
+	}
+
+	if err := deleteAsGuest("first"); err != nil {
+		t.Errorf("a user without ACLs cannot delete a topic: %v", err)
+	}
+
+	broker.stop(t)
+	controller.stop(t)
+	controller.editFile(t, key+"=true", key+"=false")
+	mustWorkAfterFix(t, controller, broker)
+	if err := deleteAsGuest("second"); !errors.Is(err, kerr.TopicAuthorizationFailed) {
+		t.Errorf("after the fix, the deletion returns %v, want TOPIC_AUTHORIZATION_FAILED", err)
+	}
+}
+
+// TestUncleanElectionsOnController enables unclean elections on the controller, and disables them on
+// the brokers. validate must fail if, and only if, Kafka elects a replica that is out of sync.
+func TestUncleanElectionsOnController(t *testing.T) {
+	requireFullSuite(t)
+	t.Parallel()
+	for _, version := range []string{"3.8.1", "3.9.2", newestVersion} {
+		t.Run(version, func(t *testing.T) {
+			beginParallel(t)
+			controller, brokers := newSplitCluster(t, version, func(n *node) {
+				n.set("unclean.leader.election.enable", fmt.Sprint(n.isController()))
+			})
+			leader, follower := brokers[0], brokers[1]
+			got := runCommand(t, "", kraftctl(t), "validate", "--kafka-version", version,
+				controller.conf, leader.conf, follower.conf)
+			isReported := strings.Contains(got.stdout, "error: unclean.leader.election.enable is true")
+
+			startAll(t, controller, leader, follower)
+			client := connect(t, leader.address())
+			createAssignedTopic(t, client, "orders", nil, []int32{11, 12})
+			follower.stop(t)
+			produce(t, client, "orders", "only on the leader")
+			leader.stop(t)
+
+			// The controller holds the election when it unfences the follower.
+			startAll(t, follower)
+			topics, err := kadm.NewClient(connect(t, follower.address())).ListTopics(requestContext(t), "orders")
+			if err != nil {
+				t.Fatal(err)
+			}
+			if isElected := topics["orders"].Partitions[0].Leader == 12; isElected != isReported {
+				t.Errorf("the follower is elected: %t, but validate prints: %v", isElected, got)
+			}
+		})
+	}
+}
+
+// TestDefaultRetentionOnOneBroker keeps records for a year on the controller and on the follower, but
+// not on the leader.
+func TestDefaultRetentionOnOneBroker(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	controller, brokers := newSplitCluster(t, newestVersion, func(n *node) {
+		n.set("log.retention.check.interval.ms", "200")
+		n.set("log.initial.task.delay.ms", "0")
+		if n.id != 11 {
+			n.set("log.retention.hours", "8760")
+		}
+	})
+	leader, follower := brokers[0], brokers[1]
+	fix := mustAdvise(t, "broker-defaults-differ", `^Set (log\.retention\.hours=\d+)\.`, controller, leader, follower)
+	startAll(t, controller, leader, follower)
+
+	client := connect(t, leader.address())
+	createAssignedTopic(t, client, "orders", nil, []int32{11, 12})
+	record := &kgo.Record{Topic: "orders", Timestamp: time.Now().Add(-8 * 24 * time.Hour)}
+	if err := client.ProduceSync(requestContext(t), record).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+	mustLoseRecord := func(n *node) {
+		admin := kadm.NewClient(connect(t, n.address()))
+		eventually(t, fmt.Sprintf("broker %d starts after the record of eight days ago", n.id), func() error {
+			offsets, err := admin.ListStartOffsets(requestContext(t), "orders")
+			if start := offsets["orders"][0].Offset; err == nil && start != 1 {
+				return fmt.Errorf("the log starts at offset %d", start)
+			}
+			return err
+		})
+	}
+	mustLoseRecord(leader)
+	produce(t, client, "orders", "new") // the follower gets the log start offset with this record
+	leader.stop(t)
+	mustLoseRecord(follower)
+
+	leader.editFile(t, "\nlog.dirs=", "\n"+fix[0]+"\nlog.dirs=")
+	if found := validateNodes(t, controller, leader, follower); len(found) > 0 {
+		t.Errorf("got the errors %+v after the fix, want none", found)
 	}
 }

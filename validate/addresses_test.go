@@ -244,7 +244,7 @@ func TestAddressesOfTwoServices(t *testing.T) {
 	runAddressTests(t, valid, []addressTest{
 		{"valid", "", "", ""},
 		{"host of the peer", "//second => //kafka", "error " + rules.AdvertisedCollision.Slug, ""},
-		{"host port of the peer", "localhost:9094 => localhost:9092", doubtfulPublished, ""},
+		{"host port of the peer", "localhost:9094 => localhost:9092", badPublished, ""},
 		{"service name for the host", "localhost:9094 => second:9094", doubtfulPublished, ""},
 		{"no name for the host", "localhost:9094 => :9092", doubtfulPublished, ""},
 		{"second mapping copied", "'9094: => '9092:", badMapping, "mapping with 9094:9092."},
@@ -260,7 +260,7 @@ func TestAddressesOfTwoServices(t *testing.T) {
 		{
 			"probed listener with the peer's port",
 			"localhost:9094 => localhost:9092 | ports: ['9094 => healthcheck: {test: nc -z localhost 9092}\n" +
-				"    ports: ['9094", doubtfulPublished, "9092 with 9094 in any health check",
+				"    ports: ['9094", badPublished, "9092 with 9094 in any health check",
 		},
 		{
 			"shared volume",
@@ -455,6 +455,14 @@ func TestStatefulSetAddresses(t *testing.T) {
 		{"private zone", podHost + " => $(POD).kafka.internal", "", ""},
 		{"Services in other files", "kind: Service => kind: Other", "", ""},
 		{"sidecar", "local:9092 => local:9094 | #sidecar => - {name: proxy, image: example/proxy}", "", ""},
+		{
+			"native sidecar",
+			"local:9092 => local:9094 |   #sidecar => initContainers: [{name: proxy, restartPolicy: Always}]", "", "",
+		},
+		{
+			"init container",
+			"local:9092 => local:9094 |   #sidecar => initContainers: [{name: setup}]", badPort, "9092",
+		},
 		{"selector", "None, selector: {app: kafka} => None, selector: {app: kafak}", badVoter, "selector"},
 		{"no headless Service", "{name: kafka-headless => {name: pods", doubtfulVoter, "named kafka-headless"},
 

@@ -372,10 +372,7 @@ func TestChanges(t *testing.T) {
 			name: "renamed service with an anonymous volume", base: compose.edit("[store:", "["),
 			edit: []string{"  kafka:", "  other:"}, want: "compose.yaml:2 renaming service kafka to service other",
 		},
-		{
-			name: "hidden volume", base: compose.edit("/data]", "]"), head: compose, want: "compose.yaml:4 the node's",
-			isWarning: true,
-		},
+		{name: "hidden volume", base: compose.edit("/data]", "]"), head: compose, want: "compose.yaml:4 the node's"},
 		{name: "unnamed volume", base: compose.edit("[store:", "["), head: compose, want: "compose.yaml:4 the node's"},
 		{name: "tmpfs", base: compose.edit("volumes: [store:", "tmpfs: ["), head: compose},
 		{name: "listeners of the only node", base: compose, edit: []string{"9093", "9193"}},

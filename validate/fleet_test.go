@@ -9,10 +9,12 @@ import (
 	"os"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/java"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate"
 	"github.com/kraftctl/kraftctl/validate/find"
@@ -140,6 +142,28 @@ func (c *fleetCase) check(t testing.TB) *validate.Report {
 	return validate.Check(found.Sources, opts)
 }
 
+// defeatsMinISR reports whether a broker sets min.insync.replicas above the value of a dedicated controller,
+// on a Kafka version that uses the latter. Many cases have that mistake besides the deliberate one.
+func (c *fleetCase) defeatsMinISR() bool {
+	values := map[string][]int{} // by process.roles
+	for _, text := range c.files {
+		props, _ := java.ParseProperties([]byte(text)) // a case may have a malformed escape
+		roles, _ := props.Get("process.roles")
+		written, _ := props.Get("min.insync.replicas")
+		value, err := strconv.Atoi(java.Trim(written))
+		if err != nil {
+			value = 1
+		}
+		values[java.Trim(roles)] = append(values[java.Trim(roles)], value)
+	}
+
+	version, err := release.Parse(c.expect.KafkaVersion)
+	if err != nil || version < release.V4_1 || values["broker"] == nil || values["controller"] == nil {
+		return false
+	}
+	return slices.Max(values["broker"]) > slices.Min(values["controller"])
+}
+
 // TestFleet verifies that every deliberate mistake is found at its location, that nothing else
 // is an error, and that clean cases have no warnings.
 func TestFleet(t *testing.T) {
@@ -157,14 +181,10 @@ func TestFleet(t *testing.T) {
 					continue // many of the cases predate the rule
 				}
 
-				// Many of the faulty cases set the key only on the brokers, which was a warning when they were made.
-				if f.Rule == "min-isr-from-controller" && !c.expect.Clean {
-					continue
-				}
-
+				isTrueError := c.expect.allows(f) || f.Rule == "min-isr-from-controller" && c.defeatsMinISR()
 				if c.expect.Clean && f.Severity > finding.Info {
 					t.Errorf("got finding %+v, want no errors or warnings in a clean case", f)
-				} else if f.Severity == finding.Error && !c.expect.allows(f) {
+				} else if f.Severity == finding.Error && !isTrueError {
 					t.Errorf("got error %+v, want only errors of the rules in %+v", f, c.expect)
 				}
 			}

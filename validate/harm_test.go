@@ -3,6 +3,7 @@ package validate_test
 // This file tests the files that Kafka accepts, but that certainly do not do what they say.
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -102,6 +103,12 @@ func TestIgnoredKeys(t *testing.T) {
 			"log.retention.hour=1\nlog.retention.hours=168\nlog.retention.ms=2",
 			harmlessTypo, "that log.retention.ms has",
 		},
+		{"log.retention.hour=168", harmlessTypo, "Remove log.retention.hour."},
+		{"log.retention.days=7", harmlessTypo, "Remove log.retention.days."},
+		{"retention.ms=604800000", harmlessTypo, "Remove retention.ms."},
+		{"auto.create.topics=TRUE", harmlessTypo, "Remove auto.create.topics."},
+		{"num.partition=1", harmlessTypo, "Remove num.partition."},
+		{"retention.ms=604800000\nlog.retention.hours=2", lostSetting, "to log.retention.ms."},
 		{"brokr.id=11", harmlessTypo, "Remove brokr.id."},
 		{"fetch.min.bytes=1", harmlessTypo, "look up the intended key"},
 
@@ -127,6 +134,8 @@ func TestHiddenKeys(t *testing.T) {
 
 		{"\u00a0" + year + "\n" + year, "warning non-ascii", ""},
 		{"\u00a0" + year + "\nlog.retention.ms=5", "warning non-ascii", ""},
+		{"\u00a0log.retention.hours=168", "warning non-ascii", ""},
+		{"broker.rack=a\\\nnum.partitions=1", "warning trailing-backslash", ""},
 		{"\u00a0acme.audit=true", "warning non-ascii", ""},
 		{"broker.rack=a\u00a0b", "warning non-ascii", ""},
 		{"broker.rack=a\\\n" + year + "\n" + year, "warning trailing-backslash", ""},
@@ -136,6 +145,7 @@ func TestHiddenKeys(t *testing.T) {
 	for first, want := range map[string]string{
 		year:               "error byte-order-mark",
 		year + "\n" + year: "warning byte-order-mark",
+		"num.partitions=1": "warning byte-order-mark",
 		"acme.audit=true":  "warning byte-order-mark",
 		"# one year":       "",
 	} {
@@ -203,6 +213,103 @@ func TestIgnoredSecuritySettings(t *testing.T) {
 		{clientTLS + noHostCheck, "warning quoted-value", ""},
 		{clientTLS + "listener.name.plaintext.ssl.truststore.location=/ca.p12 # later", "warning inline-comment", ""},
 	})
+}
+
+func TestIgnoredAccessControl(t *testing.T) {
+	const (
+		tlsBroker = broker + "listeners=CLIENT://b1:9092\ninter.broker.listener.name=CLIENT\n" +
+			"listener.security.protocol.map=CONTROLLER:PLAINTEXT,CLIENT:SSL,SSL:SSL,OTHER:SSL\n" +
+			"ssl.keystore.location=/node.p12\nssl.keystore.password=secret\n"
+		required = "listener.name.ssl.ssl.client.auth=required"
+		rename   = "Rename the key to listener.name.client.ssl.client.auth."
+		unknown  = " listener-prefix-unknown"
+	)
+	runLineTests(t, tlsBroker, []lineTest{
+		{required, "error" + unknown, rename},
+		{"listener.name.external.ssl.client.auth=required", "error" + unknown, rename},
+		{"listener.name.SSL.ssl.client.auth=required", "error listener-prefix-case", rename},
+		{"listener.name.client.ssl.client.auth=required", "", ""},
+		{"listener.name.ssl.ssl.client.auth=requested", "warning" + unknown, ""},
+		{"listener.name.other.ssl.client.auth=required", "warning" + unknown, ""}, // another node may have it
+		{required + "\nssl.client.auth=required", "warning" + unknown, ""},
+		{required + "\nlistener.name.client.ssl.client.auth=none", "warning" + unknown, ""},
+
+		{"listener.name.external.authorizer.class.name=a.B", lostSetting, "to authorizer.class.name,"},
+		{"listener.name.client.authorizer.class.name=a.B", lostSetting, "to authorizer.class.name,"},
+		{"listener.name.CLIENT.authorizer.class.name=a.B", lostSetting, "to authorizer.class.name,"},
+		{"listener.name.client.authorizer.class.name=a.B\nauthorizer.class.name=a.B", harmlessTypo, "Remove"},
+	})
+}
+
+func TestAccessControlThatStrimziDrops(t *testing.T) {
+	const (
+		authorizer = "config: {authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer}"
+		clientAuth = "config: {ssl.client.auth: required}"
+		open       = "{name: tls, port: 9093, tls: true}"
+		mutual     = "{name: mutual, port: 9094, tls: true, authentication: {type: tls}}"
+		plain      = "{name: plain, port: 9092, tls: false}"
+	)
+	listeners := func(entries ...string) string { return "|listeners: [" + strings.Join(entries, ", ") + "]" }
+	for fields, want := range map[string]string{
+		authorizer: "set type: simple",
+		authorizer + "|authorization: {type: simple}":                                             "",
+		"config: {authorizer.class.name: a.B}":                                                    "set type: custom",
+		"config: {authorizer.class.name: ''}":                                                     "",
+		"config: {super.users: 'User:a'}":                                                         "",
+		clientAuth + listeners(open, mutual):                                                      "for listener tls in",
+		clientAuth + listeners(mutual, plain):                                                     "",
+		"config: {ssl.client.auth: none}" + listeners(open):                                       "",
+		"config: {listener.name.other.ssl.client.auth: required}" + listeners(open):               "for listener tls in",
+		"config: {listener.name.mutual-9094.ssl.client.auth: required}" + listeners(open, mutual): "",
+	} {
+		const indent = "\n    "
+		added := indent + strings.ReplaceAll(fields, "|", indent)
+		faults, _ := faultsOf(t, strimziCluster.edit("version: 4.1.0", "version: 4.1.0"+added))
+		got := findingsOfRule(faults, "strimzi-ignored-key")
+		wantsError := want != ""
+		if len(got) != 1 || (got[0].Severity == finding.Error) != wantsError ||
+			!strings.Contains(got[0].Fix.Text, want) {
+			t.Errorf("with %s: got %v, want one finding, which is an error only with the fix %q", fields, faults, want)
+		}
+	}
+}
+
+func TestPublishedPortOfAnotherBroker(t *testing.T) {
+	const service = `  k%d:
+    image: apache/kafka:4.1.0
+    ports: [%s]
+    environment:
+      KAFKA_NODE_ID: %[1]d
+      KAFKA_PROCESS_ROLES: broker,controller
+      KAFKA_CONTROLLER_QUORUM_VOTERS: 1@k1:9093,2@k2:9093,3@k3:9093
+      KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
+      KAFKA_INTER_BROKER_LISTENER_NAME: IN
+      KAFKA_LISTENERS: IN://:19092,HOST://:9092,CONTROLLER://:9093
+      KAFKA_ADVERTISED_LISTENERS: IN://k%[1]d:19092,HOST://%[3]s
+      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: IN:PLAINTEXT,HOST:PLAINTEXT,CONTROLLER:PLAINTEXT
+`
+	tests := []struct {
+		name             string
+		mapping1, first  string // the port mapping and the advertised address of the first broker
+		mapping2, second string
+		want             string
+	}{
+		{"own ports", "9092:9092", "localhost:9092", "9094:9092", "localhost:9094", ""},
+		{"copied address", "9092:9092", "localhost:9092", "9094:9092", "localhost:9092", badPublished},
+		{"loopback mapping", "127.0.0.1:9092:9092", "localhost:9092", "9094:9092", "localhost:9092", badPublished},
+		{"no mapping", "9092:9092", "localhost:9092", "", "localhost:9092", badPublished},
+		{"swapped", "9092:9092", "10.0.0.5:9094", "9094:9092", "10.0.0.5:9092", badPublished},
+		{"free port", "9092:9092", "localhost:9092", "9094:9092", "localhost:9095", doubtfulPublished},
+		{"other machine", "9092:9092", "10.0.0.5:9092", "9094:9092", "10.0.0.6:9092", doubtfulPublished},
+	}
+	for _, test := range tests {
+		text := "services:\n" + fmt.Sprintf(service, 1, test.mapping1, test.first) +
+			fmt.Sprintf(service, 2, test.mapping2, test.second) +
+			fmt.Sprintf(service, 3, "9096:9092", strings.Split(test.first, ":")[0]+":9096")
+		if faults, got := faultsOf(t, memoryFS{"compose.yaml": text}); got != test.want {
+			t.Errorf("%s: got %v, want %q", test.name, faults, test.want)
+		}
+	}
 }
 
 func TestMisreadDirectories(t *testing.T) {

@@ -31,23 +31,61 @@ func TestRepairIsOnlyAWarning(t *testing.T) {
 	}
 	duplicateID := props.edit("id=12", "id=11")
 	comment := editOne(props, "=/data", "=/data # disk")
-	besideVolume := composeCluster.edit("store:/var/lib/kafka/data", "store:/var/lib/kafka")
 
 	checkChange(t, "duplicate ID", duplicateID, props, finding.Warning)
 	checkChange(t, "duplicate ID, on the other node", duplicateID,
 		editOne(props.edit("id=11", "id=13"), "id=12", "id=11"), finding.Warning)
 	checkChange(t, "brokers among the voters", props.edit("3@c3:9093", "3@c3:9093,11@b11:9093"), props, finding.Warning)
-	checkChange(t, "misspelled key", editOne(props, "log.dirs", "metadata.log.dirs=/meta\nlog.dirs"),
-		editOne(props, "log.dirs", "metadata.log.dir=/meta\nlog.dirs"), finding.Warning)
-	checkChange(t, "misread directory", editOne(props, "=/data", "=/data;/disk"),
-		editOne(props, "=/data", "=/data,/disk"), finding.Warning)
-	checkChange(t, "data beside the volume", besideVolume, composeCluster, finding.Warning)
 
 	// The error must be about the same setting of the same node, and must have failed the base's run.
 	checkChange(t, "other setting", comment, editOne(comment, "id=12", "id=13"), finding.Error)
-	checkChange(t, "other node", comment, comment.edit("id=11\n", "id=11\nmetadata.log.dir=/meta\n"), finding.Error)
-	ignored := besideVolume.edit("services:", "# kraftctl:ignore data-not-on-volume\nservices:")
-	checkChange(t, "ignored error", ignored, composeCluster, finding.Error)
+	checkChange(t, "other node", duplicateID, duplicateID.edit("id=3\n", "id=4\n", "3@", "4@"), finding.Error)
+	ignored := duplicateID.edit("log.dirs", "# kraftctl:ignore duplicate-node-id\nlog.dirs")
+	checkChange(t, "ignored error", ignored, props, finding.Error)
+}
+
+// A node can run with the wrong directory, so its correction moves the node away from its data.
+func TestCorrectedStorageIsAnError(t *testing.T) {
+	const accept = "To accept this change, add this comment to the file: "
+	withDirs := func(value string) memoryFS {
+		return memoryFS{"server.properties": strings.Replace(singleNode, "/var/lib/kafka/data", value, 1)}
+	}
+	withVariable := func(value string) memoryFS {
+		return composeCluster.edit("DIRS: /var/lib/kafka/data", "DIRS: '/var/lib/kafka/data/"+value+"'")
+	}
+	for name, versions := range map[string][2]memoryFS{
+		"comment":           {withDirs("/data # disk"), withDirs("/data")},
+		"quotes":            {withDirs(`"/data"`), withDirs("/data")},
+		"separator":         {withDirs("/data;/disk"), withDirs("/data,/disk")},
+		"metadata":          {withDirs("/a\nmetadata.log.dir=/b # SSD"), withDirs("/a\nmetadata.log.dir=/b")},
+		"misspelled key":    {withDirs("/a\nmetadata.log.dirs=/b"), withDirs("/a\nmetadata.log.dir=/b")},
+		"variable":          {withVariable("a # b"), withVariable("a")},
+		"beside the volume": {composeCluster.edit("store:/var/lib/kafka/data", "store:/var/lib/kafka"), composeCluster},
+	} {
+		base, head := versions[0], versions[1]
+		changes := findChanges(t, base, head)
+		if len(changes) != 1 || changes[0].Severity != finding.Error {
+			t.Errorf("%s: got the changes %v, want one error", name, changes)
+			continue
+		}
+
+		steps := changes[0].Fix.Steps()
+		accepted := memoryFS{}
+		for file, text := range head {
+			accepted[file] = strings.TrimPrefix(steps[len(steps)-1].Text, accept) + "\n" + text
+		}
+		checkChange(t, name+", accepted", base, accepted)
+	}
+
+	checkChange(t, "comment on another setting", withDirs("/data\nclient.id=a # b"), withDirs("/data\nclient.id=a"))
+	checkChange(t, "comment that stays", withDirs("/data # disk"), withDirs("/data # disk\nclient.id=a"))
+
+	// The joined line may be a secret, so the old directory is not shown.
+	report := reviewChange(t, withDirs("/data\\\nnum.partitions=3"), withDirs("/data\nnum.partitions=3"))
+	report.FailOnUnchecked = true
+	if !report.FailsAsIncomplete() {
+		t.Errorf("after a backslash was removed: got %+v, want a change that was not checked", report.Report)
+	}
 }
 
 func TestChangeOfTheUser(t *testing.T) {

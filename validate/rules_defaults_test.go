@@ -232,6 +232,82 @@ func TestSafeguardsOnlyOnBrokers(t *testing.T) {
 	}
 }
 
+func TestCertainHarmBetweenNodes(t *testing.T) {
+	const (
+		dedicated = "c1 c2 c3 b1 b2 b3"
+		combined  = "k1 k2 k3"
+		acls      = "authorizer.class.name=a.B"
+		allow     = "allow.everyone.if.no.acl.found="
+		unclean   = "unclean.leader.election.enable="
+		year      = "log.retention.hours=8760"
+
+		openControllers = "c1 error authorizer-differs, c2 error authorizer-differs, c3 error authorizer-differs"
+		onController    = " topic-defaults-differ"
+		onBroker        = " broker-defaults-differ"
+	)
+	type settings = map[string]string
+	withThird := func(hours string) settings {
+		return settings{"k1": year, "k2": year, "k3": "log.retention.hours=" + hours}
+	}
+
+	tests := []struct {
+		version  release.Release
+		nodes    string
+		settings settings
+		want     string
+	}{
+		{release.V4_4, dedicated, settings{"": acls, "c": allow + "true"}, openControllers},
+		{release.V3_9, dedicated, settings{"": acls, "c": allow + "TRUE", "b": allow + "false"}, openControllers},
+		{release.V4_4, dedicated, settings{"": acls, "c2": allow + "true"}, "c2 error authorizer-differs"},
+		{release.V4_4, dedicated, settings{"": acls + " " + allow + "true"}, ""},
+		{release.V4_4, dedicated, settings{"": acls, "b": allow + "true"}, ""},
+		{release.V4_4, dedicated, settings{"c": allow + "true"}, ""},
+		{release.V4_4, "c1 c2 c3", settings{"": acls, "c": allow + "true"}, ""},
+
+		{release.V3_9, dedicated, settings{"c": unclean + "true", "b": unclean + "false"}, "c1 error" + onController},
+		{release.V3_8, dedicated, settings{"c": unclean + "true", "b": unclean + "false"}, ""},
+		{release.V4_4, dedicated, settings{"c": unclean + "true"}, ""},
+		{release.V4_4, dedicated, settings{"": unclean + "true"}, ""},
+
+		{release.V4_4, combined, settings{"k1": year, "k2": year}, "k3 error" + onBroker},
+		{release.V4_4, combined, settings{"k1": "log.retention.ms=-1"}, "k2 error" + onBroker + ", k3 error" + onBroker},
+		{release.V4_4, combined, withThird("168"), "k3 error" + onBroker},
+		{release.V4_4, combined, withThird("72"), "k3 warning" + onBroker},
+		{release.V4_4, combined, settings{"k1": "log.retention.hours=72"}, "k1 warning" + onBroker},
+		{release.V4_4, combined, settings{"k1": "log.retention.minutes=10080"}, ""},
+		{release.V4_4, combined, settings{"": "log.cleanup.policy=compact", "k1": year}, "k1 warning" + onBroker},
+
+		{release.V4_4, dedicated, settings{"c": year}, "c1 warning" + onController},
+		{release.V4_4, dedicated, settings{"c": "log.retention.bytes=5000000"}, "c1 warning" + onController},
+		{release.V4_4, dedicated, settings{"c": "log.retention.hours=168"}, ""},
+		{release.V4_4, dedicated, settings{"c": year, "b": "log.retention.hours=72"}, ""},
+		{release.V4_4, dedicated, settings{"b": year}, ""},
+	}
+	for _, test := range tests {
+		files := filesWithDefaults(test.nodes, test.settings)
+		for _, isDeployed := range []bool{false, true} {
+			var got []string
+			report := checkFiles(t, files, validate.Options{Release: test.version, DescribesDeployed: isDeployed})
+			for _, f := range report.Findings {
+				if f.Severity > finding.Info {
+					fixes.Check(t, f)
+					node := strings.TrimSuffix(f.File, ".properties")
+					got = append(got, fmt.Sprint(node, " ", f.Severity, " ", f.Rule))
+				}
+			}
+
+			// Nothing here keeps a node from starting.
+			want := test.want
+			if isDeployed {
+				want = strings.ReplaceAll(want, "error", "warning")
+			}
+			if strings.Join(got, ", ") != want {
+				t.Errorf("with %v (deployed: %t): got %q, want %q", test.settings, isDeployed, got, want)
+			}
+		}
+	}
+}
+
 func TestFixForFewerReplicasLowersTheMinimum(t *testing.T) {
 	files := filesWithDefaults("c1 c2 c3 b1", map[string]string{"b": "min.insync.replicas=2"})
 	for version, want := range map[release.Release]bool{release.V3_6: true, release.V3_7: false} {

@@ -13,7 +13,7 @@ import (
 )
 
 // tmpDirConfig is a broker with two findings: log-dir-in-tmp and unknown-key.
-const tmpDirConfig = "process.roles=broker\nlog.dirs=/tmp/x\nnum.netwrok.threads=3\n"
+const tmpDirConfig = "process.roles=broker\nlog.dirs=/tmp/x\nnum.netwrok.threads=5\n"
 
 // checkDevFile checks text as the file dev/a.properties.
 func checkDevFile(text string, settings *validate.Settings) *validate.Report {

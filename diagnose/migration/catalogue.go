@@ -248,14 +248,3 @@ var encoderSecretMissingRule = finding.Register(finding.Rule{
 	Fix: "Before the migration, set password.encoder.secret on every controller to the same value as on " +
 		"the brokers.",
 })
-
-var controllerAuthorizerMissingRule = finding.Register(finding.Rule{
-	Slug:     "migration-controller-authorizer-missing",
-	Severity: finding.Warning,
-	What: "During a ZooKeeper migration, the brokers set authorizer.class.name, but a KRaft controller " +
-		"does not.",
-	Why: "The controller does not enforce ACLs, so it allows every request from any principal.",
-	Fix: "On the controller, set " +
-		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer, and set " +
-		"super.users to the same value as on the brokers.",
-})

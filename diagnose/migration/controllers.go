@@ -21,7 +21,7 @@ var controllerChecks = []ruleCheck{
 	{only(zkmigration.DualWrite), &rules.MigrationInconsistent.Rule, checkEarlyFinalization},
 	{only(zkmigration.DualWrite), finalisingHasBegunRule, checkPendingFinalization},
 	{beforeTransfer, encoderSecretMissingRule, checkEncoderSecret},
-	{untilFinalised, controllerAuthorizerMissingRule, checkControllerAuthorizer},
+	{zkmigration.Stages, &rules.AuthorizerDiffers.Rule, checkAuthorizers},
 	{untilFinalised, &rules.MigrationBrokerUnreachable.Rule, checkBrokersReachable},
 	{afterTransfer, &rules.ZooKeeperLeftover.Rule, checkLeftoverSettings},
 }
@@ -207,21 +207,29 @@ func areKnownToDiffer(a, b string) bool {
 	return a != b
 }
 
-// checkControllerAuthorizer reports controllers without an authorizer if a broker has one.
-func checkControllerAuthorizer(p *check.Pass, s *zkmigration.State) {
-	hasAuthorizer := func(c *zkmigration.Config) bool { return c.Value(zkmigration.AuthorizerKey) != "" }
-	broker, ok := sliceutil.Find(s.ZooKeeperBrokerConfigs(), hasAuthorizer)
-	if !ok {
-		return
+// checkAuthorizers reports nodes that do not enforce ACLs as the other nodes do.
+func checkAuthorizers(p *check.Pass, s *zkmigration.State) {
+	var settings []*config.Node
+	configOf := map[*config.Node]*zkmigration.Config{}
+	for _, c := range s.Input.Configs {
+		if !c.IsZooKeeperBroker() && c.Value(zkmigration.AuthorizerKey) == zkmigration.ZooKeeperAuthorizer {
+			continue // reported by checkZooKeeperAuthorizer
+		}
+		settings = append(settings, c.Settings())
+		configOf[c.Settings()] = c
 	}
 
-	for _, c := range sliceutil.Reject(s.ControllerConfigs(), hasAuthorizer) {
-		f := controllerAuthorizerMissingRule.At(c.PlaceOf(zkmigration.AuthorizerKey),
-			"the controller has no authorizer, but brokers do (%s)",
-			broker.PlaceOf(zkmigration.AuthorizerKey))
-		f.Fix = finding.Advice("Set authorizer.class.name=" + zkmigration.KRaftAuthorizer +
-			", and list the principals of all brokers and controllers in super.users on every node.")
-		reportForNode(p, c.ID, f)
+	for _, draft := range rules.FindAuthorizerDifferences(settings) {
+		c := configOf[draft.Node.Node]
+		other := configOf[draft.Compared[0].Node]
+		if draft.Key != zkmigration.AuthorizerKey && other.IsReported {
+			continue // a running broker hides the values of its authorizer's settings
+		}
+
+		f := draft.Finding
+		f.Place = c.PlaceOf(f.Key)
+		f.Related = nil
+		reportForNode(p, c.ID, f.WithEvidence("compared with "+other.PlaceOf(f.Key).String()))
 	}
 }
 

@@ -16,17 +16,24 @@ import (
 
 // This file has the rules about settings that should agree between nodes.
 
-// uniformBrokerSettings lists the settings that should be equal on all brokers. Each
-// setting is a list of alternative keys, in order of precedence.
+// retentionTimeKeys are the keys of the retention time, in order of precedence.
+var retentionTimeKeys = []string{"log.retention.ms", "log.retention.minutes", "log.retention.hours"}
+
+const (
+	retentionBytesKey = "log.retention.bytes"
+	cleanupPolicyKey  = "log.cleanup.policy"
+)
+
+// uniformBrokerSettings lists the settings that should be equal on all brokers, except for the
+// retention time. Each setting is a list of alternative keys, in order of precedence.
 var uniformBrokerSettings = [][]string{
 	{"min.insync.replicas"},
-	{"unclean.leader.election.enable"},
+	{uncleanKey},
 	{autoCreateKey},
 	{"message.max.bytes"},
 	{"compression.type"},
-	{"log.retention.ms", "log.retention.minutes", "log.retention.hours"},
-	{"log.retention.bytes"},
-	{"log.cleanup.policy"},
+	{retentionBytesKey},
+	{cleanupPolicyKey},
 	{"offsets.topic.num.partitions"},
 	{"offsets.topic.replication.factor"},
 	{"transaction.state.log.num.partitions"},
@@ -46,9 +53,51 @@ var brokerDefaultsDifferRule = &model.Rule{
 	CheckCluster: checkBrokerDefaultsDiffer,
 }
 
-// checkBrokerDefaultsDiffer reports brokers that disagree on one of [uniformBrokerSettings].
+// checkBrokerDefaultsDiffer reports brokers that disagree on the retention time, or on one of
+// [uniformBrokerSettings].
 func checkBrokerDefaultsDiffer(c *model.Cluster, r *model.Rule) {
 	compareSettings(r, c.Brokers, uniformBrokerSettings, "brokers")
+	others := reportDefaultRetention(r, c.Brokers)
+	compareSettings(r, others, [][]string{retentionTimeKeys}, "brokers")
+}
+
+// reportDefaultRetention reports the brokers whose default retention deletes the records that another
+// broker is configured to keep, and returns the remaining brokers. Followers adopt the log start offset
+// of the leader, so such records are lost on all replicas (seen on 4.4.0).
+func reportDefaultRetention(r *model.Rule, brokers []*model.Node) (others []*model.Node) {
+	if len(brokers) == 0 {
+		return nil
+	}
+	valueOf := func(n *model.Node) string { return normalizedValue(n, retentionTimeKeys) }
+	isLongest := retainsMost(brokers, retentionTimeKeys[0], valueOf)
+	ref, _ := sliceutil.Find(brokers, isLongest)
+	refKey := ref.FirstSetKey(retentionTimeKeys...)
+
+	for _, n := range brokers {
+		deletesByTime := slices.Contains(n.KnownList(cleanupPolicyKey), "delete")
+		if isLongest(n) || !keepsDefault(n, retentionTimeKeys) || !deletesByTime {
+			others = append(others, n)
+			continue
+		}
+
+		key := n.FirstSetKey(retentionTimeKeys...)
+		f := r.Report(n, key, "this broker keeps the default retention time, but another broker sets a longer time").
+			AddEvidence("this node: %s", describeSetting(n, key)).
+			AddEvidence("other broker: %s", describeSetting(ref, refKey)).
+			ErrorUnless("dynamic configs set the retention time of every topic").
+			Because("While this broker leads a partition, it deletes the older records, and so do its followers.").
+			Advise("Set %s=%s.", refKey, ref.KnownText(refKey))
+		f.NeedsNoCaution = true // a longer retention deletes nothing
+		f.CompareWith(ref, refKey, "the broker with the longest retention time")
+	}
+	return others
+}
+
+// keepsDefault reports whether the node leaves a setting at Kafka's default. keys are the setting's
+// alternative keys, in order of precedence.
+func keepsDefault(n *model.Node, keys []string) bool {
+	key := n.FirstSetKey(keys...)
+	return !n.IsUnknown(key) && (!n.IsSet(key) || restatesDefault(n, key))
 }
 
 var quorumTimeoutsDifferRule = &model.Rule{

@@ -139,7 +139,7 @@ var catalogue = []*model.Rule{
 
 	// Settings that must agree between nodes
 	brokerDefaultsDifferRule,
-	authorizerDiffersRule,
+	AuthorizerDiffers,
 	superUsersDifferRule,
 	delegationSecretDiffersRule,
 	sessionTimeoutTooShortRule,

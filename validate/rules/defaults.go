@@ -31,7 +31,9 @@ var controllerOnlyKeys = []controllerDefault{deleteTopicsKey, rebalanceKey, sess
 
 func (d controllerDefault) isControllerOnly() bool { return slices.Contains(controllerOnlyKeys, d) }
 
-func (d controllerDefault) isSwitch() bool { return d == deleteTopicsKey || d == rebalanceKey }
+func (d controllerDefault) isSwitch() bool {
+	return d == deleteTopicsKey || d == rebalanceKey || d == uncleanKey
+}
 
 // why returns the consequence of different values.
 func (d controllerDefault) why(r *model.Rule) string {
@@ -136,6 +138,9 @@ var topicDefaultsDifferRule = &model.Rule{
 // checkTopicDefaultsDiffer reports a cluster in which the number of partitions or replicas of a new
 // topic depends on the node that creates it, or in which one of [controllerOnlyKeys] is set in vain.
 func checkTopicDefaultsDiffer(c *model.Cluster, r *model.Rule) {
+	checkUncleanControllers(c, r)
+	checkRetentionOnControllers(c, r)
+
 	for _, d := range append([]controllerDefault{"num.partitions", defaultFactorKey}, controllerOnlyKeys...) {
 		brokers := sliceutil.Filter(c.Brokers, d.isUsedByBroker)
 		groups, ref := d.deviatingControllers(c, brokers)
@@ -153,6 +158,53 @@ func checkTopicDefaultsDiffer(c *model.Cluster, r *model.Rule) {
 		if len(groups) == 0 {
 			d.reportBrokers(r, c, brokers)
 		}
+	}
+}
+
+// checkUncleanControllers reports dedicated controllers that hold the unclean elections which a broker
+// disables. A broker that merely keeps the default is not compared, because it is correct to set the key
+// only on the controllers. Before Kafka 3.9, a controller ignores the key (KAFKA-12670).
+func checkUncleanControllers(c *model.Cluster, r *model.Rule) {
+	const d controllerDefault = uncleanKey
+	controllers := sliceutil.Filter(c.Controllers, func(n *model.Node) bool {
+		return n.OnlyController() && n.Release >= release.V3_9 && d.valueOn(n) == "true"
+	})
+	broker, found := sliceutil.Find(c.Brokers, func(n *model.Node) bool {
+		return isSetByUser(n, uncleanKey) && d.valueOn(n) == "false"
+	})
+	if !found || len(controllers) == 0 {
+		return
+	}
+
+	f := d.reportControllers(r, controllers, broker).
+		ErrorUnless("dynamic configs disable unclean elections for every topic").
+		Because("The active controller elects leaders by its own value, so acknowledged records can be lost.").
+		Advise("Set %s=false on all controllers.", d)
+	f.NeedsNoCaution = true // disabling unclean elections deletes nothing
+}
+
+// checkRetentionOnControllers reports a retention that only dedicated controllers set.
+func checkRetentionOnControllers(c *model.Cluster, r *model.Rule) {
+	for _, keys := range [][]string{retentionTimeKeys, {retentionBytesKey}} {
+		isDecided := func(n *model.Node) bool { return !keepsDefault(n, keys) }
+		if len(c.Brokers) == 0 || slices.ContainsFunc(c.Brokers, isDecided) {
+			continue
+		}
+
+		broker := c.Brokers[0]
+		n, found := sliceutil.Find(c.Controllers, func(n *model.Node) bool {
+			value := normalizedValue(n, keys)
+			return n.OnlyController() && isDecided(n) && value != "" && value != normalizedValue(broker, keys)
+		})
+		if !found {
+			continue
+		}
+
+		key := n.FirstSetKey(keys...)
+		r.Report(n, key, "%s is set on this controller, but the brokers keep the default", key).
+			Because("Only brokers apply the retention of topics, so the value on a dedicated controller has no effect.").
+			Advise("Set %s=%s on all brokers.", key, n.KnownText(key)).
+			CompareWith(broker, key, "a broker, for comparison")
 	}
 }
 

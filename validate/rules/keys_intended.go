@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/connection"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/validate/model"
 )
@@ -57,7 +58,7 @@ func (i intention) markLost(f *model.Draft) {
 	}
 }
 
-// isLost reports whether no line that Kafka reads has decided the intended setting.
+// isLost reports whether the node lacks the intended value, and no line that Kafka reads has decided the setting.
 func (i intention) isLost(n *model.Node) bool {
 	set := i.setKey(n)
 	return i.keyWithSameEffect(n) == "" && (set == "" || restatesDefault(n, set))
@@ -117,22 +118,38 @@ func restatesDefault(n *model.Node, key string) bool {
 	return exists && definition.Kind == release.DefaultValue && n.WrittenValue(key) == definition.Default
 }
 
-// keyWithSameEffect returns the key that already gives the node the intended value, or "".
+// keyWithSameEffect returns the key whose value or default already gives the node the intended value, or "".
 func (i intention) keyWithSameEffect(n *model.Node) string {
+	key := cmp.Or(i.setKey(n), i.key)
+	value := i.value
+
+	// Of the keys for one duration, Kafka uses the first that is set, or else the one that has a default.
 	durations := keysWithStem(n.Release, stemOf(i.key), timeUnits)
 	own, isDuration := sliceutil.Find(durations, func(key unitKey) bool { return key.name == i.key })
-	effective, isSet := sliceutil.Find(durations, func(key unitKey) bool { return isSetByUser(n, key.name) })
-
-	key := i.setKey(n)
-	value := i.value
-	if isDuration && isSet {
+	effective, hasValue := sliceutil.Find(durations, func(key unitKey) bool { return valueInUse(n, key.name) != "" })
+	if isDuration && hasValue {
 		key = effective.name
 		value = convert(key, value, own.factor, effective.factor)
 	}
-	if key == "" || value == "" || value != n.WrittenValue(key) {
-		return ""
+
+	inUse := valueInUse(n, key)
+	isSwitch := inUse == "true" || inUse == "false"
+	if value != "" && (value == inUse || isSwitch && strings.EqualFold(value, inUse)) {
+		return key
 	}
-	return key
+	return ""
+}
+
+// valueInUse returns the configured or default value that Kafka uses for key, or "" if there is none.
+func valueInUse(n *model.Node, key string) string {
+	if isSetByUser(n, key) {
+		return n.WrittenValue(key)
+	}
+	if key == connection.AllowEveryoneKey {
+		return "false" // the authorizer's default, which is not among Kafka's definitions
+	}
+	value, _ := n.Verdict.Node.Text(key)
+	return value
 }
 
 // stemOf returns a key without its last word.

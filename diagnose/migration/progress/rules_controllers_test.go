@@ -248,7 +248,7 @@ var controllerCases = map[string]ruleCases{
 			},
 		},
 	},
-	"migration-controller-authorizer-missing": {
+	"authorizer-differs": {
 		raised: []situation{
 			{
 				name:    "not set on the controller",
@@ -259,6 +259,21 @@ var controllerCases = map[string]ruleCases{
 				name:    "not set on the controller",
 				stages:  duringMigration,
 				configs: []configSpec{{migratingBroker}, {migratingController, "-authorizer.class.name"}},
+			},
+			{
+				name:    "only a KRaft broker has an authorizer",
+				stages:  afterCopy,
+				configs: []configSpec{{kraftBroker}, {migratingController, "-authorizer.class.name"}},
+			},
+			{
+				name:    "only a KRaft broker lacks an authorizer",
+				stages:  afterCopy,
+				configs: []configSpec{{migratingController}, {kraftBroker, "-authorizer.class.name"}},
+			},
+			{
+				name:    "only the controller allows everyone",
+				stages:  duringMigration,
+				configs: []configSpec{{migratingBroker, "-" + allowEveryoneKey}, {migratingController, allowEveryone}},
 			},
 		},
 		notRaised: []situation{
@@ -276,14 +291,17 @@ var controllerCases = map[string]ruleCases{
 				},
 			},
 			{
-				name:    "only a KRaft broker has an authorizer",
-				stages:  atDualWrite,
-				configs: []configSpec{{kraftBroker}, {migratingController, "-authorizer.class.name"}},
+				name:    "both allow everyone",
+				stages:  duringMigration,
+				configs: []configSpec{{migratingBroker, allowEveryone}, {migratingController, allowEveryone}},
 			},
 			{
-				name:    "only a KRaft broker lacks an authorizer",
-				stages:  duringMigration,
-				configs: []configSpec{{migratingBroker}, {kraftBroker, "-authorizer.class.name"}},
+				name:   "a KRaft broker with the ZooKeeper authorizer",
+				stages: afterCopy,
+				configs: []configSpec{
+					{kraftBroker, "authorizer.class.name=kafka.security.authorizer.AclAuthorizer"},
+					{migratingController},
+				},
 			},
 		},
 	},
@@ -320,3 +338,8 @@ var controllerCases = map[string]ruleCases{
 		},
 	},
 }
+
+const (
+	allowEveryoneKey = "allow.everyone.if.no.acl.found"
+	allowEveryone    = allowEveryoneKey + "=true"
+)

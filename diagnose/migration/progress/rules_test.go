@@ -148,7 +148,7 @@ func TestRulesOnRealDirectories(t *testing.T) {
 		"no authorizer on the controller": {
 			dir:          stage0,
 			configs:      []configSpec{{zkBroker}, {migratingController, "-authorizer.class.name"}},
-			wantWarnings: []string{"migration-controller-authorizer-missing"},
+			wantBlockers: []string{"authorizer-differs"},
 		},
 		"a broker without migration settings": {
 			dir:          stage1,

@@ -63,7 +63,6 @@ var warningRules = []string{
 	"migration-broker-fenced",
 	"migration-finalizing",
 	"migration-encoder-secret-missing",
-	"migration-controller-authorizer-missing",
 	"zookeeper-leftover",
 }
 
