@@ -125,7 +125,7 @@ func restoreOldMetadata(t *testing.T, dir string, controller, broker *node) {
 // mustFindStrayOverSSH verifies the recovery through a stand-in for ssh, with and without a stray directory.
 func mustFindStrayOverSSH(t *testing.T, dir string, broker *node) {
 	t.Helper()
-	const ssh = "#!/bin/sh\nwhile [ \"$1\" != -- ]; do shift; done\nexec sh -c \"$3\"\n"
+	const ssh = "#!/bin/sh\n[ \"$1\" != -G ] || exit 0\nwhile [ \"$1\" != -- ]; do shift; done\nexec sh -c \"$3\"\n"
 	mustWriteFile(t, filepath.Join(dir, "ssh"), ssh, 0o755)
 	verify := func() commandResult {
 		return runCommand(t, dir, "env", "PATH="+dir+":"+os.Getenv("PATH"), kraftctl(t), "recover", "verify", "seed",

@@ -19,7 +19,8 @@ import (
 
 // sshLab is a directory with an OpenSSH server on loopback, and an ssh program that is
 // configured for it. Every host name leads to that server, except for "down". The
-// host "denied" rejects the user, and the host "newkey" has an unknown key.
+// host "denied" rejects the user, and the host "newkey" has an unknown key. The hosts "inner*"
+// are behind a jump host, whose key has a passphrase unless the name ends in "open".
 type sshLab struct {
 	dir string
 	env []string // environment of the shell scripts
@@ -29,12 +30,24 @@ type sshLab struct {
 const (
 	sshServerConfig = `ListenAddress 127.0.0.1:$PORT
 HostKey $DIR/host_key
-AuthorizedKeysFile $DIR/user_key.pub
+AuthorizedKeysFile $DIR/user_key.pub $DIR/jump_key.pub
 AuthenticationMethods publickey
 StrictModes no
 PidFile none
 `
-	sshClientConfig = `Host down
+	sshClientConfig = `Host inner*open
+  ProxyJump open
+Host innerpersist*
+  ControlMaster auto
+  ControlPath $DIR/%n
+  ControlPersist 1
+Host inner*
+  ProxyJump jump
+Host jump
+  IdentityFile $DIR/jump_key
+Host !jump *
+  IdentityFile $DIR/user_key
+Host down
   Port $CLOSED_PORT
 Host denied
   PubkeyAuthentication no
@@ -45,11 +58,13 @@ Host *
   Port $PORT
   HostKeyAlias lab
   UserKnownHostsFile $DIR/known_hosts
-  IdentityFile $DIR/user_key
   IdentitiesOnly yes
   RequestTTY force
 `
 )
+
+// sshPassphrase protects the key for the jump host.
+const sshPassphrase = "correct-horse"
 
 // newSSHLab configures and starts the server. It skips the test if OpenSSH is not installed.
 func newSSHLab(t *testing.T) *sshLab {
@@ -74,6 +89,7 @@ func newSSHLab(t *testing.T) *sshLab {
 	lab.write(t, "ssh_config", placeholders.Replace(sshClientConfig))
 	lab.write(t, "ssh", fmt.Sprintf("#!/bin/sh\nexec %s -F %s/ssh_config \"$@\"\n", client, dir))
 	lab.run(t, exitOK, `for key in host_key user_key; do ssh-keygen -q -t ed25519 -N '' -f $key; done
+		ssh-keygen -q -t ed25519 -a 1 -N `+sshPassphrase+` -f jump_key
 		echo "lab $(cat host_key.pub)" >known_hosts`)
 
 	startSSHServer(t, server, dir, port)

@@ -153,6 +153,7 @@ func (o *Opener) Scope(env Env) (scope *Opener, end func()) {
 	scope.Kafka.env = env
 	scope.Kafka.configs = scope.configReader
 	scope.SSH.env = env
+	scope.SSH.jumpHosts = map[string]*jumpHost{}
 	scope.Kubernetes.env = env
 	scope.configReader.env = env
 

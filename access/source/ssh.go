@@ -3,9 +3,9 @@ package source
 import (
 	"cmp"
 	"context"
-	"errors"
 	"io"
 	"strings"
+	"time"
 
 	"github.com/kraftctl/kraftctl/access/kafka"
 	"github.com/kraftctl/kraftctl/access/source/transport"
@@ -18,6 +18,10 @@ import (
 // logging in (MaxStartups in sshd_config).
 const maxParallelHosts = 8
 
+// timeToAnswer extends the timeouts of a login that may prompt, because ConnectTimeout includes the
+// whole login at a jump host. By default, sshd waits as long (LoginGraceTime in sshd_config).
+const timeToAnswer = 2 * time.Minute
+
 // remoteCommandVariable is the environment variable with the default of --remote-command.
 const remoteCommandVariable = "KRAFTCTL_REMOTE_COMMAND"
 
@@ -25,8 +29,9 @@ const remoteCommandVariable = "KRAFTCTL_REMOTE_COMMAND"
 type SSH struct {
 	Command string // --remote-command
 
-	env      Env
-	timeouts *Timeouts
+	env       Env
+	timeouts  *Timeouts
+	jumpHosts map[string]*jumpHost // by the result of [transport.Endpoint.FindProxy]
 }
 
 // InheritedFlags returns the flags to append to a command that kraftctl suggests to the
@@ -63,6 +68,7 @@ type HostCall struct {
 	Err    error // the result of the last attempt
 
 	endpoint *transport.Endpoint
+	jumpHost *jumpHost // nil for a direct connection
 }
 
 // SplitSSH splits an ssh:// address into the part that selects the login, and the path on the host.
@@ -109,8 +115,17 @@ func (s *SSH) RunOnHosts(ctx context.Context, calls []*HostCall) (err error) {
 	ctx, stop := s.env.Interruptible(ctx)
 	defer stop()
 
-	s.callInParallel(ctx, calls)
-	s.retryDroppedLogins(ctx, calls)
+	// Without a terminal, the user's own program can answer the prompts of a jump host.
+	options := s.transportOptions()
+	if ownAskpass, _ := s.env.LookupEnv("SSH_ASKPASS"); ownAskpass == "" || s.env.Console.IsInteractive() {
+		askpass, remove := transport.NewAskpass()
+		defer remove()
+		options.Askpass = askpass
+	}
+
+	s.findJumpHosts(ctx, calls, options)
+	s.callInParallel(ctx, calls, options)
+	s.retryDroppedLogins(ctx, calls, options)
 	if s.env.Console.IsInteractive() {
 		s.retryDeniedLogins(ctx, calls)
 	}
@@ -120,37 +135,67 @@ func (s *SSH) RunOnHosts(ctx context.Context, calls []*HostCall) (err error) {
 	return nil
 }
 
-// callInParallel attempts all calls. It does not let ssh prompt the user, because the
-// prompts of several hosts would compete for the terminal.
-func (s *SSH) callInParallel(ctx context.Context, calls []*HostCall) {
-	options := s.transportOptions()
+// findJumpHosts sets the jump host of each call. If ssh cannot print its configuration, all calls are
+// assumed to share one.
+func (s *SSH) findJumpHosts(ctx context.Context, calls []*HostCall, options transport.Options) {
+	const unknownProxy = "unknown"
+
+	var err error
+	for _, call := range calls {
+		var proxy string
+		if err == nil {
+			proxy, err = call.endpoint.FindProxy(ctx, options)
+		}
+		if err != nil {
+			proxy = unknownProxy
+		}
+
+		if proxy != "" && s.jumpHosts[proxy] == nil {
+			s.jumpHosts[proxy] = &jumpHost{}
+		}
+		call.jumpHost = s.jumpHosts[proxy]
+	}
+}
+
+// callInParallel attempts all calls whose jump host has not denied a login. It does not let ssh
+// prompt the user, because the prompts of several hosts would compete for the terminal.
+func (s *SSH) callInParallel(ctx context.Context, calls []*HostCall, options transport.Options) {
+	canPrompt := s.env.Console.IsInteractive()
 	sliceutil.ForEachConcurrently(calls, maxParallelHosts, func(_ int, call *HostCall) {
-		call.Err = s.attemptCall(ctx, call, options)
+		call.Err = call.endpoint.SkippedError()
+		call.jumpHost.loginWithoutPrompt(options.ConnectTimeout, canPrompt, func() error {
+			call.Err = s.attemptCall(ctx, call, options)
+			return call.Err
+		})
 	})
 }
 
 // retryDroppedLogins repeats the calls that sshd has dropped before the login, one at a time. A
 // jump host may have a lower limit than the default, or share it with other users. Nothing has run
 // on the host, so even a call that writes can be repeated.
-func (s *SSH) retryDroppedLogins(ctx context.Context, calls []*HostCall) {
-	options := s.transportOptions()
+func (s *SSH) retryDroppedLogins(ctx context.Context, calls []*HostCall, options transport.Options) {
 	for _, call := range calls {
-		failure, ok := errors.AsType[*transport.Error](call.Err)
-		if ok && failure.WasDropped {
+		if wasDropped(call.Err) && !call.jumpHost.isClosed() {
 			call.Err = s.attemptCall(ctx, call, options)
 		}
 	}
 }
 
-// retryDeniedLogins repeats the calls whose login was denied, one at a time, and lets ssh
+// retryDeniedLogins repeats the calls whose login was denied or skipped, one at a time, and lets ssh
 // prompt the user.
 func (s *SSH) retryDeniedLogins(ctx context.Context, calls []*HostCall) {
 	options := s.transportOptions()
 	options.Interactive = true
+	options.ConnectTimeout += timeToAnswer
+	options.Timeout += timeToAnswer
+
 	for _, call := range calls {
-		failure, ok := errors.AsType[*transport.Error](call.Err)
-		if ok && failure.Problem == transport.LoginDenied {
-			call.Err = s.attemptCall(ctx, call, options)
+		mayNeedPrompt := wasDenied(call.Err) || wasDropped(call.Err) && call.jumpHost.isClosed()
+		if mayNeedPrompt && ctx.Err() == nil {
+			call.jumpHost.loginWithPrompt(func() error {
+				call.Err = s.attemptCall(ctx, call, options)
+				return call.Err
+			})
 		}
 	}
 }

@@ -2,6 +2,7 @@ package transport
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -160,6 +161,45 @@ func (e *Endpoint) Login() []string {
 	return slices.Concat([]string{"ssh", "-T"}, e.loginOptions(), []string{e.host})
 }
 
+// FindProxy returns the ProxyJump or ProxyCommand setting with which ssh reaches the host, or "" if it
+// connects directly. It only evaluates the configuration of ssh.
+func (e *Endpoint) FindProxy(ctx context.Context, options Options) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, options.ConnectTimeout)
+	defer cancel()
+
+	var settings strings.Builder
+	words := slices.Concat([]string{"ssh", "-G"}, e.loginOptions(), []string{e.host})
+	if _, err := run(ctx, words, nil, &settings, options.restrictPrompts); err != nil {
+		return "", err
+	}
+	for line := range strings.Lines(settings.String()) {
+		key, value, _ := strings.Cut(strings.TrimSpace(line), " ")
+		if (key == "proxyjump" || key == "proxycommand") && value != "none" {
+			return value, nil
+		}
+	}
+	return "", nil
+}
+
+// SkippedError returns the error for a host that is not contacted, because its jump host has denied
+// the login for another host.
+func (e *Endpoint) SkippedError() *Error {
+	return &Error{
+		Problem: LoginDenied,
+		Message: e.Machine() + " was skipped, because a jump host has denied SSH access",
+		Hint:    e.deniedHint(),
+	}
+}
+
+// loginCommand returns the command with which the user can test the login.
+func (e *Endpoint) loginCommand() string {
+	return strings.Join(slices.Concat([]string{"ssh"}, e.loginOptions(), []string{e.host}), " ")
+}
+
+func (e *Endpoint) deniedHint() string {
+	return fmt.Sprintf("make sure that '%s' works, for example by adding your key to the SSH agent", e.loginCommand())
+}
+
 // loginOptions returns the options of ssh that select the user and the port.
 func (e *Endpoint) loginOptions() []string {
 	var words []string
@@ -180,19 +220,32 @@ func (e *Endpoint) explainClientError(exitCode int, stderr string) *Error {
 		return nil
 	}
 
-	login := strings.Join(slices.Concat([]string{"ssh"}, e.loginOptions(), []string{e.host}), " ")
+	// If the login at a jump host fails, ssh never receives the greeting of the host itself.
+	isAtJumpHost := strings.Contains(stderr, promptRefusal) || wasDroppedBeforeLogin(stderr) &&
+		containsAny(stderr, "_exchange_identification: ", "Connection closed by UNKNOWN ")
+	server := e.Machine()
+	if isAtJumpHost {
+		server = "the jump host of " + server
+	}
+
+	login := e.loginCommand()
 	switch {
 	case strings.Contains(stderr, "Host key verification failed"):
 		return &Error{
 			Problem: LoginDenied,
-			Message: fmt.Sprintf("the SSH key of %s is unknown or has changed", e.Machine()),
+			Message: fmt.Sprintf("the SSH key of %s is unknown or has changed", server),
 			Hint:    fmt.Sprintf("run '%s' and verify the host key", login),
+
+			WasDeniedByJumpHost: isAtJumpHost,
 		}
-	case containsAny(stderr, "Permission denied (", "Permission denied, please", "Too many authentication failures"):
+	case containsAny(stderr, promptRefusal, "Permission denied (", "Permission denied, please",
+		"Too many authentication failures"):
 		return &Error{
 			Problem: LoginDenied,
-			Message: "SSH access to " + e.Machine() + " was denied",
-			Hint:    fmt.Sprintf("make sure that '%s' works, for example by adding your key to the SSH agent", login),
+			Message: "SSH access to " + server + " was denied",
+			Hint:    e.deniedHint(),
+
+			WasDeniedByJumpHost: isAtJumpHost,
 		}
 	case containsAny(stderr, "Bad configuration option", "bad configuration options", "Bad owner or permissions"):
 		return &Error{Problem: Failed, Message: "the SSH configuration on this machine is invalid"}

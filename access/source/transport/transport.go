@@ -52,6 +52,20 @@ type Options struct {
 
 	// Interactive lets ssh prompt for passwords and confirmations on the terminal.
 	Interactive bool
+	// Askpass, if not empty, is the program that gets the prompts for a jump host; see [NewAskpass].
+	Askpass string
+}
+
+// restrictPrompts keeps ssh away from the terminal unless o.Interactive is true. BatchMode is not
+// enough, because ssh does not pass its options to the ssh that it starts for a jump host.
+func (o Options) restrictPrompts(ssh *exec.Cmd) {
+	if o.Interactive {
+		return
+	}
+	detach(ssh) // SSH_ASKPASS_REQUIRE needs OpenSSH 8.4, and other proxy commands ignore it
+	if o.Askpass != "" {
+		ssh.Env = append(ssh.Environ(), "SSH_ASKPASS_REQUIRE=force", "SSH_ASKPASS="+o.Askpass)
+	}
 }
 
 // Output receives the output of kraftctl. Reset discards what an earlier attempt has written.
@@ -82,6 +96,8 @@ type Error struct {
 
 	// WasDropped is true if a server accepted the connection, and closed it before the login.
 	WasDropped bool
+	// WasDeniedByJumpHost is true if the login that failed was the one at a jump host.
+	WasDeniedByJumpHost bool
 }
 
 // Error returns the message, followed by the output in parentheses.
@@ -104,7 +120,7 @@ func Fetch(ctx context.Context, endpoint *Endpoint, options Options, out io.Writ
 	command := "kraftctl " + cmp.Or(options.Subcommand, "backup")
 	words := endpoint.CommandLine(options)
 	received := &watchedWriter{out: out}
-	stderr, err := Run(ctx, words, options.Input, received)
+	stderr, err := run(ctx, words, options.Input, received, options.restrictPrompts)
 	exit, hasExited := errors.AsType[*exec.ExitError](err)
 	switch {
 	case err == nil:
@@ -148,6 +164,13 @@ var errOutput = errors.New("cannot store the output")
 // error. words has the program and its arguments, and stdin may be nil. The program is stopped
 // if it writes more than [MaxOutput], or if writing to out fails.
 func Run(ctx context.Context, words []string, stdin io.Reader, out io.Writer) (stderr string, err error) {
+	return run(ctx, words, stdin, out, func(*exec.Cmd) {})
+}
+
+// run is like [Run], and calls prepare before it starts the program.
+func run(
+	ctx context.Context, words []string, stdin io.Reader, out io.Writer, prepare func(*exec.Cmd),
+) (stderr string, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
@@ -158,6 +181,7 @@ func Run(ctx context.Context, words []string, stdin io.Reader, out io.Writer) (s
 	client.Stdout = stdout
 	client.Stderr = errorOutput
 	client.WaitDelay = pipeDelay
+	prepare(client)
 
 	err = client.Run()
 	switch {

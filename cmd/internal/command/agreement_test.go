@@ -283,7 +283,7 @@ func installFakeSSH(t *testing.T) {
 		t.Skip("the fake ssh is a shell script")
 	}
 
-	const script = "#!/bin/sh\nwhile [ \"$1\" != -- ]; do shift; done\nexec sh -c \"$3\"\n"
+	const script = "#!/bin/sh\n[ \"$1\" != -G ] || exit 0\nwhile [ \"$1\" != -- ]; do shift; done\nexec sh -c \"$3\"\n"
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "ssh"), []byte(script), 0o700); err != nil {
 		t.Fatal(err)

@@ -100,6 +100,10 @@ configuration file, because it covers all of the node's log directories.
 kraftctl runs 'kraftctl backup PATH' on all hosts in parallel through your ssh program, so your keys,
 jump hosts and other settings in ~/.ssh/config apply. kraftctl must be installed on each host. ssh
 prompts for passwords and new host keys only if you run kraftctl on a terminal, one host at a time.
+You have 2 minutes for each host. To be prompted only once, add your key to the SSH agent.
+
+Of the hosts behind one jump host, kraftctl tries one first. If the jump host denies that login, the
+other hosts are skipped, because sshd blocks a client after several failures.
 
 Flags:
   --remote-command  Command that starts kraftctl on the hosts, such as 'sudo -u kafka kraftctl'.
