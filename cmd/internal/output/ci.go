@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/validate"
+	"github.com/kraftctl/kraftctl/validate/find"
 )
 
 // object is a JSON object.
@@ -30,10 +31,11 @@ var (
 )
 
 // GitHub writes workflow commands, which GitHub Actions shows as annotations of the lines.
-func GitHub(out io.Writer, report *validate.Report, _ Options) error {
+func GitHub(out io.Writer, report *validate.Report, o Options) error {
 	var b strings.Builder
 	for _, f := range allFindings(report) {
-		fmt.Fprintf(&b, "::%s file=%s", githubCommands[f.Severity], githubProperty.Replace(filepath.ToSlash(f.File)))
+		file := filepath.ToSlash(repositoryPath(f.File, o))
+		fmt.Fprintf(&b, "::%s file=%s", githubCommands[f.Severity], githubProperty.Replace(file))
 		if f.Line > 0 {
 			fmt.Fprintf(&b, ",line=%d", f.Line)
 			if f.Column > 0 {
@@ -68,14 +70,23 @@ func GitLab(out io.Writer, report *validate.Report, o Options) error {
 	return encode.JSON(out, "  ").Encode(issues)
 }
 
-// repositoryPath returns a path as GitLab requires it: relative to the repository, and without "./".
+// repositoryPath returns a path as GitHub and GitLab require it: relative to the repository, and without "./".
 func repositoryPath(file string, o Options) string {
+	if file == "" || file == "-" {
+		return file
+	}
+
 	absolute := file
 	if !filepath.IsAbs(file) {
 		absolute = filepath.Join(o.WorkingDir, file)
 	}
-	relative, err := filepath.Rel(cmp.Or(o.RepositoryDir, o.WorkingDir), absolute)
-	if err != nil || !filepath.IsLocal(relative) || file == "-" {
+	repository := o.RepositoryDir
+	if repository == "" {
+		repository = cmp.Or(find.RepositoryDir(absolute), o.WorkingDir)
+	}
+
+	relative, err := filepath.Rel(repository, absolute)
+	if err != nil || !filepath.IsLocal(relative) {
 		return filepath.Clean(file)
 	}
 	return relative

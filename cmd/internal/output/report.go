@@ -34,8 +34,9 @@ type Options struct {
 	// FailLevel is the lowest severity that fails the run. JUnit output marks findings
 	// below that level as skipped.
 	FailLevel finding.Severity
-	// WorkingDir and RepositoryDir are absolute paths, with which GitLab output locates a file in the
-	// repository. If RepositoryDir is empty, the repository is the working directory.
+	// WorkingDir and RepositoryDir are absolute paths, with which the formats for CI services locate a
+	// file in its repository. If RepositoryDir is empty, the repository is the Git checkout that
+	// contains the file, or else the working directory.
 	WorkingDir, RepositoryDir string
 }
 

@@ -29,13 +29,13 @@ func SARIF(out io.Writer, report *validate.Report, o Options) error {
 	results := []object{}
 	for _, f := range report.Findings {
 		ruleIndex := rules.add(f.Rule)
-		results = append(results, sarifResult(f, ruleIndex))
+		results = append(results, sarifResult(f, ruleIndex, o))
 	}
 
 	driver := object{"name": "kraftctl", "version": o.Version, "informationUri": projectURL, "rules": rules}
 	invocation := object{
 		"executionSuccessful":        !report.HasUnreadableFiles() && !report.FailsWithoutNode(),
-		"toolExecutionNotifications": sarifNotifications(report),
+		"toolExecutionNotifications": sarifNotifications(report, o),
 	}
 	run := object{
 		"tool":        object{"driver": driver},
@@ -47,14 +47,14 @@ func SARIF(out io.Writer, report *validate.Report, o Options) error {
 }
 
 // sarifNotifications returns a notification for everything that was not read or checked.
-func sarifNotifications(report *validate.Report) []object {
+func sarifNotifications(report *validate.Report, o Options) []object {
 	notifications := []object{}
 	for _, f := range allFindings(report) {
 		if f.Rule == validate.NotCheckedRule || f.Rule == unreadableRule {
 			notifications = append(notifications, object{
 				"level":     sarifLevels[f.Severity],
 				"message":   sarifText(f.MessageWithEvidence()),
-				"locations": []object{sarifLocation(finding.Place{File: f.File})},
+				"locations": []object{sarifLocation(finding.Place{File: f.File}, o)},
 			})
 		}
 	}
@@ -87,29 +87,31 @@ func (s *sarifRules) add(slug string) int {
 }
 
 // sarifResult converts a finding. ruleIndex is the index of its rule in [sarifRules].
-func sarifResult(f finding.Finding, ruleIndex int) object {
+func sarifResult(f finding.Finding, ruleIndex int, o Options) object {
 	relatedLocations := []object{}
 	for i, related := range f.Related {
-		location := sarifLocation(related.Place)
+		location := sarifLocation(related.Place, o)
 		location["id"] = i + 1
 		location["message"] = sarifText(related.Message)
 		relatedLocations = append(relatedLocations, location)
 	}
 
+	location := sarifLocation(f.Place, o)
+	f.File = repositoryPath(f.File, o) // the fingerprint must not depend on the place of the checkout
 	return object{
 		"ruleId":              f.Rule,
 		"ruleIndex":           ruleIndex,
 		"level":               sarifLevels[f.Severity],
 		"message":             sarifText(f.MessageWithEvidence() + "\n" + f.Why + "\nFix: " + fixLines(f.Fix)),
-		"locations":           []object{sarifLocation(f.Place)},
+		"locations":           []object{location},
 		"relatedLocations":    relatedLocations,
 		"partialFingerprints": object{"kraftctl/v1": fingerprint(f)},
 	}
 }
 
 // sarifLocation converts a place. A place without a line refers to the whole file.
-func sarifLocation(place finding.Place) object {
-	physical := object{"artifactLocation": object{"uri": artifactURI(place.File)}}
+func sarifLocation(place finding.Place, o Options) object {
+	physical := object{"artifactLocation": object{"uri": artifactURI(repositoryPath(place.File, o))}}
 	if place.Line > 0 {
 		physical["region"] = object{
 			"startLine":   place.Line,
