@@ -357,6 +357,29 @@ func mustRestartForever(t *testing.T, unit string) {
 	}
 }
 
+// TestDeploySystemdMounts checks that a missing disk prevents a start, and that no dependency lets
+// systemd stop Kafka when a disk fails.
+func TestDeploySystemdMounts(t *testing.T) {
+	t.Parallel()
+	unit := strings.ReplaceAll(deployFile(t, "systemd/kafka.service"), "\n#ExecStartPre=", "\nExecStartPre=")
+	for _, key := range []string{"Requires", "RequiresMountsFor", "Requisite", "BindsTo", "PartOf"} {
+		if value := unitSetting(unit, key); value != "" {
+			t.Errorf("the unit has %s=%s, want no dependency that can stop the service", key, value)
+		}
+	}
+
+	if !exists("/bin/mountpoint") {
+		t.Skip("SKIPPED, NOT CHECKED: no /bin/mountpoint")
+	}
+	first := unitSetting(unit, "ExecStartPre")
+	for dir, wantStart := range map[string]bool{"/": true, t.TempDir(): false, "/missing/disk": false} {
+		command := strings.ReplaceAll(first, "/var/lib/kafka", dir)
+		if got := runCommand(t, "", "sh", "-c", command); (got.code == exitOK) != wantStart {
+			t.Errorf("the first ExecStartPre, %s: want success to be %t, got %v", command, wantStart, got)
+		}
+	}
+}
+
 // TestDeploySystemdSyntax verifies the unchanged units in a root directory that has their
 // programs.
 func TestDeploySystemdSyntax(t *testing.T) {
