@@ -92,6 +92,8 @@ type History struct {
 	// MetadataVersionSetAt is the position of the record that set that level, or nil.
 	MetadataVersionSetAt *Moment
 
+	ranOnZooKeeper map[int32]bool // the brokers that have ever registered in ZooKeeper mode
+
 	hasRecords      bool // see HasRecords
 	hasBootstrapped bool // see HasBootstrapped
 }
@@ -102,6 +104,7 @@ func newLogHistory() *History {
 		Image:                   image.New(),
 		BrokerRegistrations:     map[int32]*Moment{},
 		ControllerRegistrations: map[int32]*Moment{},
+		ranOnZooKeeper:          map[int32]bool{},
 	}
 }
 
@@ -168,6 +171,9 @@ func (h *History) recordEvent(r *metalog.Record) {
 		h.recordTransition(r, body.ZkMigrationState)
 	case *metadata.RegisterBrokerRecord:
 		h.BrokerRegistrations[body.BrokerId] = momentOf(r)
+		if body.IsMigratingZkBroker {
+			h.ranOnZooKeeper[body.BrokerId] = true
+		}
 	case *metadata.RegisterControllerRecord:
 		h.ControllerRegistrations[body.ControllerId] = momentOf(r)
 	case *metadata.FeatureLevelRecord:

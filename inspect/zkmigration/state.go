@@ -222,6 +222,32 @@ func BrokersBlockingFinalization(img *image.Image) []int32 {
 	return (&History{Image: img}).ZooKeeperBrokers()
 }
 
+// BrokersFormattedForKRaft returns the sorted IDs of the brokers whose meta.properties has version 1.
+// If none of a broker's directories was given, the broker counts as formatted if a complete log
+// shows that it has never run in ZooKeeper mode, and is otherwise listed in unchecked.
+func (s *State) BrokersFormattedForKRaft() (formatted, unchecked []int32) {
+	nodes := s.nodesWithID()
+	for _, id := range sliceutil.SortedKeys(nodes) {
+		if !nodes[id].Broker || nodes[id].Controller {
+			continue
+		}
+
+		dirs := sliceutil.Filter(s.Directories, func(dir metaprops.Directory) bool { return NodeIDOf(dir) == id })
+		joinedInKRaftMode := s.IsRegistered(id) && !s.ranOnZooKeeper[id] && !s.isLogTrimmed()
+		switch {
+		case slices.ContainsFunc(dirs, isFormattedForKRaft), len(dirs) == 0 && joinedInKRaftMode:
+			formatted = append(formatted, id)
+		case len(dirs) == 0:
+			unchecked = append(unchecked, id)
+		}
+	}
+	return formatted, unchecked
+}
+
+func isFormattedForKRaft(dir metaprops.Directory) bool {
+	return !dir.Properties.IsFromZooKeeper()
+}
+
 // MetadataVersionName returns a name such as "3.9-IV0", or "unknown".
 func (s *State) MetadataVersionName() string {
 	if name := release.MetadataVersionName(s.MetadataVersion); name != "" {

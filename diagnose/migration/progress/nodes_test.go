@@ -110,8 +110,9 @@ func TestStepsListAllBrokersInIDOrder(t *testing.T) {
 
 	report := examineLog(t, l)
 	assertPrefix(t, report.Next.Steps[0], "restart brokers 1, 2, 9 and 10 (one at a time) in KRaft mode")
-	assertPrefix(t, report.Back.Steps[0], "on brokers 102, 109 and 110 (one at a time): ")
-	assertSuffix(t, report.Back.Steps[0], "and restart")
+	assertPrefix(t, report.Back.Steps[0], "on brokers 102, 109 and 110: in the meta.properties")
+	assertPrefix(t, report.Back.Steps[1], "on brokers 102, 109 and 110 (one at a time): ")
+	assertSuffix(t, report.Back.Steps[1], "and restart")
 }
 
 // Each configuration without an ID is a separate node, listed before the nodes with IDs.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/risky"
+	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
@@ -20,6 +21,10 @@ const (
 		" (or " + zkmigration.BootstrapKey + ") from the brokers, and restart them one at a time"
 	removeBrokerLogs = "on each broker, move __cluster_metadata-0 out of the log directories, if it exists, " +
 		"so that it is not mistaken for the metadata log of a later migration"
+
+	// A broker reads meta.properties only when it starts, and accepts version 0 in every mode.
+	convertMetaProperties = "in the meta.properties of each log directory, replace version=1 with version=0 and " +
+		"node.id with broker.id; a disk that was formatted for KRaft cannot start in ZooKeeper mode (KAFKA-20762)"
 
 	// A KRaft controller writes its own epoch to the partitions' znodes, and a ZooKeeper controller
 	// refuses to change a partition with a higher epoch than its own (KAFKA-20488). Each KRaft
@@ -37,12 +42,7 @@ const (
 
 // rollbackStep returns the instructions for returning the cluster to ZooKeeper.
 func rollbackStep(s *zkmigration.State) Step {
-	fullRollback := []string{
-		removeControllers, raiseControllerEpoch, deleteControllerZNode, deleteMigrationZNode,
-		removeBrokerSettings, removeBrokerLogs,
-	}
 	brokersUntouched := len(s.Image.Brokers) == 0 && len(s.ConfigsInMode(zkmigration.ZooKeeperMigrating)) == 0
-	kraftBrokers := s.KRaftBrokers()
 
 	switch {
 	case s.IsNotStarted():
@@ -62,13 +62,10 @@ func rollbackStep(s *zkmigration.State) Step {
 	case s.Stage == zkmigration.PreMigration:
 		// A controller claims the /controller znode before it copies the metadata, so the
 		// full rollback is needed as soon as a broker has been set up for the migration.
-		return newRollback(fullRollback, "no metadata was copied to KRaft, and the brokers still use ZooKeeper")
-
-	case s.Stage == zkmigration.DualWrite && len(kraftBrokers) == 0:
-		return newRollback(fullRollback, writeBehindNote)
+		return fullRollback(s, "no metadata was copied to KRaft, and the brokers still use ZooKeeper")
 
 	case s.Stage == zkmigration.DualWrite:
-		return kraftBrokersRollback(kraftBrokers, fullRollback)
+		return fullRollback(s, writeBehindNote)
 
 	default: // Finalised
 		return Step{
@@ -82,16 +79,36 @@ func rollbackStep(s *zkmigration.State) Step {
 	}
 }
 
-// kraftBrokersRollback returns a rollback that first returns the given brokers from KRaft
-// to ZooKeeper mode, and then continues with laterActions.
-func kraftBrokersRollback(brokers []int32, laterActions []string) Step {
-	revertBrokers := fmt.Sprintf("on %s: remove process.roles, rename node.id to broker.id, "+
+// fullRollback returns the rollback of a migration in which the brokers take part.
+func fullRollback(s *zkmigration.State, stageNote string) Step {
+	var actions, notes []string
+
+	formatted, unchecked := s.BrokersFormattedForKRaft()
+	if len(formatted) > 0 {
+		actions = append(actions, fmt.Sprintf("on %s: %s", text.Nodes("broker", formatted), convertMetaProperties))
+	}
+	if len(unchecked) > 0 {
+		notes = append(notes, fmt.Sprintf("if a disk was formatted during the migration, first run this command "+
+			"with the log directories of %s, which may need another step", text.Nodes("broker", unchecked)))
+	}
+
+	if brokers := s.KRaftBrokers(); len(brokers) > 0 && s.Stage == zkmigration.DualWrite {
+		actions = append(actions, revertBrokers(brokers))
+		notes = append(notes, fmt.Sprintf("in step %d, each broker deletes its own __cluster_metadata-0 directory "+
+			"when it restarts; this is expected", len(actions)))
+	}
+
+	actions = append(actions, removeControllers, raiseControllerEpoch, deleteControllerZNode, deleteMigrationZNode,
+		removeBrokerSettings, removeBrokerLogs)
+	return newRollback(actions, append(notes, stageNote)...)
+}
+
+// revertBrokers returns the action that returns the given brokers from KRaft to ZooKeeper mode.
+func revertBrokers(brokers []int32) string {
+	return fmt.Sprintf("on %s: remove process.roles, rename node.id to broker.id, "+
 		"restore %s, zookeeper.connect, the other zookeeper.* settings and any broker.id.generation.enable; "+
 		"if you use ACLs, set authorizer.class.name back to %s; then set %s=true, and restart",
 		describeRollingRestart(brokers), zkmigration.IBPKey, zkmigration.ZooKeeperAuthorizer, zkmigration.MigrationKey)
-	return newRollback(append([]string{revertBrokers}, laterActions...),
-		"in step 1, each broker deletes its own __cluster_metadata-0 directory when it restarts; this is expected",
-		writeBehindNote)
 }
 
 // newRollback returns a Step that returns the cluster to ZooKeeper with the given actions.

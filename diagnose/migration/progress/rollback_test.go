@@ -1,11 +1,13 @@
 package progress_test
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
+	"github.com/kraftctl/kraftctl/metaprops"
 )
 
 // If no broker has been set up for the migration, removing the controllers is enough.
@@ -66,6 +68,57 @@ func TestRollbackRaisesControllerEpoch(t *testing.T) {
 			}
 			assertContains(t, steps[i-1], "stop the KRaft controllers")
 			assertContains(t, steps[i+1], "deleteall /controller")
+		})
+	}
+}
+
+// A broker that was formatted for KRaft exits in ZooKeeper mode (KAFKA-20762).
+func TestRollbackNamesFormattedBrokers(t *testing.T) {
+	fromZooKeeper := func(id int32) metaprops.Directory { return zkDirectory(id, builtClusterID) }
+	formatted := func(id int32) metaprops.Directory {
+		dir := fromZooKeeper(id)
+		dir.Properties.Version = metaprops.VersionKRaft
+		return dir
+	}
+	converted := func() *logBuilder { return atStage(t, zkmigration.DualWrite).kraftBroker(1) }
+
+	tests := []struct {
+		name                string
+		log                 *logBuilder
+		dirs                []metaprops.Directory
+		wantEdit, wantDoubt string
+	}{
+		{name: "disk from ZooKeeper mode", log: converted(), dirs: []metaprops.Directory{fromZooKeeper(1)}},
+		{name: "disk not given", log: converted(), wantDoubt: "broker 1"},
+		{name: "replaced disk", log: converted(), dirs: []metaprops.Directory{formatted(1)}, wantEdit: "broker 1"},
+		{
+			name: "added disk", log: converted(), dirs: []metaprops.Directory{formatted(1), fromZooKeeper(1)},
+			wantEdit: "broker 1",
+		},
+		{
+			name: "added broker", log: converted().kraftBroker(2), dirs: []metaprops.Directory{fromZooKeeper(1)},
+			wantEdit: "broker 2",
+		},
+		{
+			name: "added broker after the edit", log: converted().kraftBroker(2),
+			dirs: []metaprops.Directory{fromZooKeeper(1), fromZooKeeper(2)},
+		},
+		{
+			name: "already in ZooKeeper mode", log: atStage(t, zkmigration.DualWrite),
+			dirs: []metaprops.Directory{formatted(1)}, wantEdit: "broker 1",
+		},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			back := examine(t, zkmigration.Input{Logs: test.log.logs(), Directories: test.dirs}).Back
+			find := func(pattern, text string) string {
+				if match := regexp.MustCompile(pattern).FindStringSubmatch(text); match != nil {
+					return match[1]
+				}
+				return ""
+			}
+			assertEqual(t, "brokers to edit", find(`^on (.*): in the meta.properties`, back.Steps[0]), test.wantEdit)
+			assertEqual(t, "brokers in doubt", find(`log directories of (.*), which`, back.Notes[0]), test.wantDoubt)
 		})
 	}
 }
