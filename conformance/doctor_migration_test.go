@@ -28,6 +28,7 @@ type migratingCluster struct {
 	kafka              *kafkaRelease
 	zooKeeper          string // its address
 	controller, broker *node
+	added              *node    // a broker that was formatted during the migration, or nil
 	topics             []string // each has one record, whose value is the topic's name
 }
 
@@ -86,6 +87,88 @@ func TestMigrationFixes(t *testing.T) {
 	mustHaveVoters(t, c.broker.address(), int32(c.controller.id))
 }
 
+// TestRollbackWithFormattedBroker formats a second broker during a migration, and rolls back (KAFKA-20762).
+func TestRollbackWithFormattedBroker(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	k := fetchKafka(t, "3.9.2")
+	c := startZooKeeperCluster(t, k)
+	c.addTopicAndCheck(t, "zookeeper")
+	c.migrateToKRaft(t)
+
+	added := newNode(t, k, 2, "broker")
+	added.editConf(t, map[string]string{
+		"controller.quorum.voters":   c.controller.property("controller.quorum.voters"),
+		"controlled.shutdown.enable": "false",
+	})
+	runCommand(t, added.dir, kraftctl(t), "format", "-c", added.conf, "--kafka-version", "3.9",
+		"--cluster-id="+c.broker.metaProperty(t, "cluster.id")).mustSucceed(t, "format")
+	startAll(t, added)
+	createAssignedTopic(t, connect(t, added.address()), "added", nil, []int32{2})
+	produce(t, connect(t, added.address()), "added", "added")
+	c.topics = append(c.topics, "added")
+
+	c.added = added
+	c.rollBack(t)
+	waitForBroker(t, added)
+	c.addTopicAndCheck(t, "rolled-back")
+}
+
+// TestZooKeeperBrokerOnKRaftDisk compares preflight with a ZooKeeper broker whose meta.properties has
+// version 1, and follows the fix.
+func TestZooKeeperBrokerOnKRaftDisk(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	for _, version := range []string{"3.6.2", "3.7.2", "3.9.2"} {
+		t.Run(version, func(t *testing.T) { startOnKRaftDisk(t, fetchKafka(t, version)) })
+	}
+}
+
+func startOnKRaftDisk(t *testing.T, k *kafkaRelease) {
+	c := startZooKeeperCluster(t, k)
+	c.addTopicAndCheck(t, "before")
+	n := c.broker
+	n.stop(t)
+	n.replaceInFile(t, "data/meta.properties", "version=0", "version=1")
+	n.replaceInFile(t, "data/meta.properties", "broker.id=", "node.id=")
+	kraftFile := mustReadFile(t, filepath.Join(n.logDir, "meta.properties"))
+
+	const rejection = "Found unexpected version in"
+	check := func(situation string, wantRejected bool) {
+		t.Helper()
+		got := runCommand(t, n.dir, kraftctl(t), "preflight", n.conf, "--kafka-version", k.version)
+		n.start(t)
+		eventually(t, "the broker has read meta.properties", func() error {
+			if !n.logContains(rejection) && !n.logContains("Loading logs from log dirs") {
+				return errors.New("the broker has not loaded its logs")
+			}
+			return nil
+		})
+		isPredicted := strings.Contains(got.stdout, "meta-properties-invalid")
+		if isRejected := n.logContains(rejection); isRejected != wantRejected || isPredicted != wantRejected {
+			t.Errorf("%s: Kafka rejects the file: %t, want %t; preflight: %v", situation, isRejected, wantRejected, got)
+		}
+		n.stop(t)
+	}
+	check("without the migration", true)
+
+	follows(t, risky.ConvertMetaProperties)
+	operator{kafka: k}.follow(t, awaitProcedure(t, risky.ConvertMetaProperties, "preflight", n).FixOptions)
+	c.reconfigure(t, n, nil)
+	c.addTopicAndCheck(t, "after")
+	n.stop(t)
+
+	separate := t.TempDir()
+	mustWriteFile(t, filepath.Join(separate, "meta.properties"),
+		regexp.MustCompile(`directory\.id=.*`).ReplaceAllString(kraftFile, ""), 0o644)
+	n.editConf(t, map[string]string{"metadata.log.dir": separate})
+	check("only in metadata.log.dir", false)
+
+	mustWriteFile(t, filepath.Join(n.logDir, "meta.properties"), kraftFile, 0o644)
+	n.editConf(t, c.brokerMigrationSettings(), "metadata.log.dir")
+	check("with the migration", !k.atLeast("3.7"))
+}
+
 // startZooKeeperCluster starts ZooKeeper and the broker. The controller is only configured.
 func startZooKeeperCluster(t *testing.T, k *kafkaRelease) *migratingCluster {
 	t.Helper()
@@ -99,7 +182,7 @@ func startZooKeeperCluster(t *testing.T, k *kafkaRelease) *migratingCluster {
 	staticQuorum(t, c.controller, c.broker)
 
 	c.broker.set("controlled.shutdown.enable", "false") // there is no other broker to take over
-	c.reconfigure(t, c.broker, c.zooKeeperMode(),
+	c.reconfigure(t, c.broker, c.zooKeeperMode(c.broker),
 		"process.roles", "node.id", "controller.listener.names", "controller.quorum.voters")
 	return c
 }
@@ -118,9 +201,13 @@ func startZooKeeper(t *testing.T, k *kafkaRelease) string {
 	return loopback(port)
 }
 
-// zooKeeperMode returns the settings that the broker has only in ZooKeeper mode.
-func (c *migratingCluster) zooKeeperMode() map[string]string {
-	return map[string]string{"broker.id": "1", "zookeeper.connect": c.zooKeeper, "inter.broker.protocol.version": "3.9"}
+// zooKeeperMode returns the settings that a broker has only in ZooKeeper mode.
+func (c *migratingCluster) zooKeeperMode(n *node) map[string]string {
+	return map[string]string{
+		"broker.id":                     strconv.Itoa(n.id),
+		"zookeeper.connect":             c.zooKeeper,
+		"inter.broker.protocol.version": c.kafka.version,
+	}
 }
 
 // reconfigure stops a node if it is running, sets and removes some settings, and starts the node.
@@ -172,7 +259,8 @@ func (c *migratingCluster) migrateToKRaft(t *testing.T) {
 	if report.NextStage.RiskyProcedure != "" {
 		t.Errorf("migration advises %s while the broker runs in ZooKeeper mode", report.NextStage.RiskyProcedure)
 	}
-	c.ensureInKRaftMode(t).mustSucceed(t, "ensure for a broker that is finishing its migration")
+	c.runInKRaftMode(t, "ensure").mustSucceed(t, "ensure for a broker that is finishing its migration")
+	c.runInKRaftMode(t, "format", "--ignore-formatted").mustSucceed(t, "format for the same broker")
 	c.reconfigure(t, c.broker, map[string]string{"process.roles": "broker", "node.id": "1"},
 		"broker.id", "zookeeper.connect", "inter.broker.protocol.version", migrationKey)
 }
@@ -181,30 +269,39 @@ func (c *migratingCluster) migrateToKRaft(t *testing.T) {
 func (c *migratingCluster) enableMigration(t *testing.T) {
 	t.Helper()
 	c.reconfigure(t, c.controller, map[string]string{migrationKey: "true", "zookeeper.connect": c.zooKeeper})
-	c.reconfigure(t, c.broker, map[string]string{
+	c.reconfigure(t, c.broker, c.brokerMigrationSettings())
+}
+
+// brokerMigrationSettings returns the settings that make a ZooKeeper broker take part in the migration.
+func (c *migratingCluster) brokerMigrationSettings() map[string]string {
+	return map[string]string{
 		migrationKey:                "true",
 		"controller.listener.names": "CONTROLLER",
 		"controller.quorum.voters":  c.controller.property("controller.quorum.voters"),
-	})
+	}
 }
 
-// ensureInKRaftMode stops the broker, and runs ensure as if the broker were configured for KRaft.
-func (c *migratingCluster) ensureInKRaftMode(t *testing.T) commandResult {
+// runInKRaftMode stops the broker, and runs ensure or format as if the broker were configured for KRaft.
+func (c *migratingCluster) runInKRaftMode(t *testing.T, command ...string) commandResult {
 	t.Helper()
 	c.broker.stop(t)
-	return runCommand(t, c.broker.dir, kraftctl(t), "ensure", "-c", c.broker.conf, "--kafka-version", "3.9",
+	return runCommand(t, c.broker.dir, kraftctl(t), append(command, "-c", c.broker.conf, "--kafka-version", "3.9",
 		"--cluster-id="+c.broker.metaProperty(t, "cluster.id"), "--set", "process.roles=broker", "--set", "node.id=1",
 		"--set", "controller.listener.names=CONTROLLER", "--set", migrationKey+"=false",
-		"--set", "controller.quorum.voters="+c.controller.property("controller.quorum.voters"))
+		"--set", "controller.quorum.voters="+c.controller.property("controller.quorum.voters"))...)
 }
 
 // checkUnmigratedDiskIsRefused requires a running controller that has not copied the metadata. It
 // then follows the fix, by starting the broker in ZooKeeper mode again.
 func (c *migratingCluster) checkUnmigratedDiskIsRefused(t *testing.T) {
 	t.Helper()
-	got := c.ensureInKRaftMode(t)
+	got := c.runInKRaftMode(t, "ensure")
 	if got.code != exitRefused || !strings.Contains(got.stderr, "has a disk from ZooKeeper mode") {
 		t.Fatalf("ensure does not refuse a broker that was not migrated: %v", got)
+	}
+	got = c.runInKRaftMode(t, "format", "--ignore-formatted")
+	if got.code != exitRefused || !strings.Contains(got.stderr, "has a disk from ZooKeeper mode") {
+		t.Fatalf("format does not refuse a broker that was not migrated: %v", got)
 	}
 	c.reconfigure(t, c.broker, nil)
 }
@@ -217,13 +314,22 @@ func (c *migratingCluster) rollBack(t *testing.T) {
 		return r.PreviousStage.RiskyProcedure == risky.RollBackMigration.Name
 	}).PreviousStage.Actions
 
+	brokers := []*node{c.broker}
+	if c.added != nil {
+		brokers = append(brokers, c.added)
+	}
 	for _, action := range actions {
 		t.Log("rollback:", action)
 		switch {
-		case strings.HasPrefix(action, "on broker 1: remove process.roles"):
-			settings := c.zooKeeperMode()
-			settings[migrationKey] = "true"
-			c.reconfigure(t, c.broker, settings, "process.roles", "node.id")
+		case c.added != nil && strings.HasPrefix(action, "on broker 2: in the meta.properties"):
+			c.added.replaceInFile(t, "data/meta.properties", "version=1", "version=0")
+			c.added.replaceInFile(t, "data/meta.properties", "node.id", "broker.id")
+		case strings.Contains(action, ": remove process.roles"):
+			for _, n := range brokers {
+				settings := c.zooKeeperMode(n)
+				settings[migrationKey] = "true"
+				c.reconfigure(t, n, settings, "process.roles", "node.id")
+			}
 		case strings.HasPrefix(action, "stop the KRaft controllers"):
 			c.controller.stop(t)
 			c.moveControllerAside(t, "rolled-back")
@@ -232,9 +338,11 @@ func (c *migratingCluster) rollBack(t *testing.T) {
 		case strings.Contains(action, "zookeeper-shell.sh"):
 			runZooKeeperCommands(t, c.kafka, c.zooKeeper, action)
 		case strings.HasPrefix(action, "remove "+migrationKey):
-			c.reconfigure(t, c.broker, nil, migrationKey, "controller.listener.names", "controller.quorum.voters")
+			for _, n := range brokers {
+				c.reconfigure(t, n, nil, migrationKey, "controller.listener.names", "controller.quorum.voters")
+			}
 		case strings.Contains(action, "move __cluster_metadata-0 out of the log directories"):
-			moveMetadataLogsAside(t, c.broker)
+			moveMetadataLogsAside(t, brokers...)
 		default:
 			t.Fatalf("the test cannot follow the instruction %q", action)
 		}
@@ -300,8 +408,11 @@ func findNumber(t *testing.T, text, pattern string) int {
 
 func (c *migratingCluster) runMigrate(t *testing.T) commandResult {
 	t.Helper()
-	return runCommand(t, c.controller.dir, kraftctl(t), "migration", c.controller.logDir, c.controller.conf,
-		c.broker.conf, "--kafka-version", "3.9", "--output", "json")
+	args := []string{"migration", c.controller.logDir, c.controller.conf, c.broker.conf}
+	if c.added != nil {
+		args = append(args, c.added.logDir)
+	}
+	return runCommand(t, c.controller.dir, kraftctl(t), append(args, "--kafka-version", "3.9", "--output", "json")...)
 }
 
 // waitForReport repeats "kraftctl migration" until isDone accepts the report, and returns that report.

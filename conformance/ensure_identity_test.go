@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kraftctl/kraftctl/internal/risky"
@@ -60,6 +61,55 @@ func TestBrokerWithOnlyPartitions(t *testing.T) {
 	l.start(t, n)
 	waitForBroker(t, n)
 	mustHaveRecordCount(t, n, "single", 20)
+}
+
+// TestClonedBroker turns a copy of a running broker's disks into a second broker.
+func TestClonedBroker(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	k := fetchKafka(t, newestVersion)
+	controller := newNode(t, k, 1, "controller")
+	original := newNode(t, k, 11, "broker")
+	clone := newNode(t, k, 12, "broker")
+	for _, n := range []*node{clone, original} {
+		n.set("log.dirs", n.logDir+","+filepath.Join(n.dir, "second"))
+	}
+	l := newMetadataLab(t, controller, clone, original)
+	staticQuorum(t, l.nodes...)
+	controller.format(t)
+	original.format(t)
+	l.start(t, controller, original)
+	waitForBroker(t, original)
+	client := connect(t, original.address())
+	createAssignedTopic(t, client, "orders", nil, []int32{11})
+	produceRange(t, original, "orders", 0, 20)
+
+	l.stop(t, original)
+	mustCopyDir(t, original.logDir, clone.logDir)
+	mustCopyDir(t, filepath.Join(original.dir, "second"), filepath.Join(clone.dir, "second"))
+	l.start(t, original)
+	waitForBroker(t, original)
+
+	follows(t, risky.SetClonedDataAside)
+	fix := awaitProcedure(t, risky.SetClonedDataAside, "preflight", clone)
+	operator{kafka: k, cases: []string{"is a clone"}}.follow(t, fix.FixOptions)
+	if !exists(filepath.Join(clone.logDir+".cloned", "meta.properties")) {
+		t.Errorf("the fix has not kept the copied files in %s.cloned", clone.logDir)
+	}
+
+	l.start(t, clone)
+	waitForBroker(t, clone)
+	reassignPartition(t, client, "orders", 0, 11, 12)
+	eventually(t, "the clone is in sync", func() error {
+		topics, err := kadm.NewClient(connect(t, clone.address())).ListTopics(requestContext(t), "orders")
+		if isr := topics["orders"].Partitions[0].ISR; !slices.Contains(isr, 12) {
+			return errors.Join(fmt.Errorf("the ISR is %v", isr), err)
+		}
+		return nil
+	})
+	mustHaveRecordCount(t, original, "orders", 20)
+	l.stop(t, original)
+	mustHaveRecordCount(t, clone, "orders", 20)
 }
 
 // TestClusterIDWithCarriageReturn adds a broker to a cluster whose ID kraftctl refuses for a new cluster.

@@ -30,6 +30,7 @@ var Topics = []Topic{
 	{Name: "log-directories", Page: "runbooks/log-directories.md"},
 	{Name: "move-log-directory", Page: "runbooks/log-directories.md", Anchor: "move-a-log-directory"},
 	{Name: "lost-meta-properties", Page: "runbooks/log-directories.md", Anchor: "recreate-a-lost-metaproperties"},
+	{Name: "cloned-broker", Page: "runbooks/log-directories.md", Anchor: "add-a-broker-from-a-cloned-host"},
 	{Name: "two-metadata-logs", Page: "runbooks/log-directories.md", Anchor: "return-the-metadata-log-to-its-disk"},
 	{Name: "move-metadata-log", Page: "runbooks/log-directories.md", Anchor: "move-a-metadata-log-aside"},
 	{Name: "copy-metadata-log", Page: "runbooks/log-directories.md", Anchor: "copy-the-leaders-metadata-log"},

@@ -1,9 +1,11 @@
 package format
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/clusterid"
+	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
@@ -101,15 +103,33 @@ func (p *Plan) scanByAssessment() (directoryScan, error) {
 	return scan, nil
 }
 
-// explainConflict returns the error for a conflict. If only the cluster ID keeps an unused node from
-// being formatted, the hint begins with the way to change that ID.
+// explainConflict returns the error for a conflict, with the advice that depends on the whole node.
 func (p *Plan) explainConflict(dir Directory) error {
-	stored := dir.Stored.Properties
-	hasOtherClusterID := hasOwner(dir.Stored) && stored.NodeID == p.Node.NodeID &&
-		!identity.SameCluster(stored.ClusterID, p.ClusterID)
-	if !hasOtherClusterID || !p.isUnusedNode() {
+	// The IDs on such a disk are a side issue, and correcting them would lead to a harmful start.
+	if WasCreatedByZooKeeperBroker(dir.Stored) {
+		if err := CheckMigrated(p.Node); err != nil {
+			return err
+		}
+	}
+	if !hasOwner(dir.Stored) {
 		return dir.Err()
 	}
-	hint := "if the node is new and was formatted with the wrong ID, " + formatAgainAdvice + "; otherwise, " + dir.Hint
-	return conflictErrorf(hint, "%s", dir.Err())
+
+	stored := dir.Stored.Properties
+	isSameNode := stored.NodeID == p.Node.NodeID
+	isSameCluster := identity.SameCluster(stored.ClusterID, p.ClusterID)
+	switch {
+	case isSameNode && !isSameCluster && IsUnusedNode(p.Node):
+		hint := "if the node is new and was formatted with the wrong ID, move the contents of the node's log " +
+			"directories elsewhere, and format the node again; otherwise, "
+		return conflictErrorf(hint+dir.Hint, "%s", dir.Err())
+	case !isSameNode:
+		details := []string{fmt.Sprintf("Do not set node.id=%d if another host has that ID.", stored.NodeID)}
+		if !p.Node.IsController() {
+			details = append(details, "If this host is a clone of a broker, see 'kraftctl help cloned-broker'.")
+		}
+		return &fault.Error{Code: fault.Conflict, Err: dir.Err(), Details: details, Hint: dir.Hint}
+	default:
+		return dir.Err()
+	}
 }

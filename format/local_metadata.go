@@ -150,10 +150,11 @@ func isUnused(fsys fsx.FS, dir string) bool {
 	return err == nil && !local.hasRecords
 }
 
-// isUnusedNode reports whether all log directories are unused, so that formatting them again loses nothing.
-func (r *Request) isUnusedNode() bool {
-	for _, dir := range sortedDirectories(r.Node) {
-		if !isUnused(r.Node.Disk, dir) {
+// IsUnusedNode reports whether Kafka has written no data to any log directory of node, so that formatting
+// them again, or replacing them, loses nothing.
+func IsUnusedNode(node *config.Node) bool {
+	for _, dir := range sortedDirectories(node) {
+		if !isUnused(node.Disk, dir) {
 			return false
 		}
 	}

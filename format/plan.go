@@ -52,7 +52,8 @@ type Plan struct {
 //
 // It fails if the request is invalid or contradicts the data on disk, or if a directory has
 // metadata records but no meta.properties. If the request fails only because a directory is already
-// formatted and [Request.IgnoreFormatted] is false, the error matches [ErrAlreadyFormatted].
+// formatted and [Request.IgnoreFormatted] is false, the error matches [ErrAlreadyFormatted], unless
+// [CheckMigrated] fails. With IgnoreFormatted, that check is left to the caller.
 func NewPlan(req Request) (*Plan, error) {
 	if err := req.checkRequiredFields(); err != nil {
 		return nil, err
@@ -65,6 +66,11 @@ func NewPlan(req Request) (*Plan, error) {
 
 	// This error advises --ignore-formatted, so it comes after every check that would refuse that.
 	if len(plan.Formatted) > 0 && !req.IgnoreFormatted {
+		if !req.Exact {
+			if err := CheckMigrated(plan.Node); err != nil {
+				return nil, err
+			}
+		}
 		return nil, alreadyFormattedError(plan.Formatted[0])
 	}
 	return plan, nil

@@ -7,14 +7,17 @@ import (
 
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/internal/fsx"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/stage"
+	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/config"
 )
 
 // This file reports problems that Kafka's tool does not detect and that do not prevent
 // formatting. Problems that the configuration alone reveals are rules of the linter.
 //
-// The directories are formatted by the time the user reads a warning, so its advice must work
-// on formatted directories.
+// Except in a dry run, the directories are formatted by the time the user reads a warning, so its
+// advice must work on formatted directories.
 
 // addWarnings appends the warnings about the request, and then those about each directory,
 // to p.Warnings.
@@ -59,8 +62,8 @@ func (p *Plan) warnClusterID() {
 	parsed, err := clusterid.Parse(id)
 	switch {
 	case err != nil:
-		p.warnf("cluster ID %q is not a base64 UUID; Kafka 3.7 and later accept it, but older versions and "+
-			"many tools reject it%s", id, p.replaceClusterIDAdvice())
+		p.warnf("cluster ID %q is not a base64 UUID. Kafka 3.6 and earlier and many tools reject such an ID%s",
+			id, p.replaceClusterIDAdvice())
 	case parsed == clusterid.Zero || parsed == clusterid.One:
 		p.advisef("cluster ID %q is a UUID that Kafka reserves and never generates, so it may not be unique%s",
 			id, p.replaceClusterIDAdvice())
@@ -73,14 +76,15 @@ func (p *Plan) warnClusterID() {
 // replaceClusterIDAdvice returns a sentence to append to a warning about the cluster ID. It is empty
 // for a node with data, whose ID cannot be changed.
 func (p *Plan) replaceClusterIDAdvice() string {
-	if !p.isUnusedNode() {
+	if !IsUnusedNode(p.Node) {
 		return ""
 	}
-	return ". If the cluster has never run, " + formatAgainAdvice + " with an ID from 'kraftctl random-uuid'"
+	if p.DryRun && len(p.Formatted) == 0 {
+		return ". For a new cluster, use an ID from 'kraftctl random-uuid'."
+	}
+	return ". If the cluster has never run, move the formatted files elsewhere. " +
+		"Then run this command again with an ID from 'kraftctl random-uuid'."
 }
-
-// formatAgainAdvice is the repair for a node that was formatted wrongly; see [Request.isUnusedNode].
-const formatAgainAdvice = "move the contents of the node's log directories elsewhere, and format the node again"
 
 // warnScram warns about SCRAM users that will not be created.
 func (p *Plan) warnScram() {
@@ -127,14 +131,51 @@ func (p *Plan) warnLostAndFound() {
 		return
 	}
 
-	const name = "lost+found"
+	var empty []string
 	for _, dir := range p.Node.LogDirs {
-		if _, err := p.Node.Disk.Stat(fsx.Join(dir, name)); err == nil {
-			p.warnf("log directory %s contains lost+found, so the broker will fail to start "+
-				"(%q is not in the form of topic-partition). Use a subdirectory of the mount point, and %s",
-				dir, name, moveFilesAdvice)
+		if _, err := p.Node.Disk.Stat(fsx.Join(dir, "lost+found")); err != nil {
+			continue
 		}
+		if _, isPlanned := p.PropertiesOf(dir); isPlanned && !slices.Contains(p.repaired, dir) {
+			empty = append(empty, dir)
+			continue
+		}
+		p.warnf("log directory %s contains lost+found. The broker will fail to start. "+
+			"Use a subdirectory of the mount point, and %s.", dir, moveFilesAdvice)
 	}
+	if len(empty) == 0 {
+		return
+	}
+
+	headline := "log directory " + empty[0] + " contains lost+found"
+	if len(empty) > 1 {
+		headline = "log directories " + text.And(empty) + " contain lost+found"
+	}
+	p.warnf("%s. The broker will fail to start. Set %s instead. Then run this command again.",
+		headline, p.subdirectorySettings(empty))
+}
+
+// subdirectorySettings returns the settings that replace the given new directories with subdirectories,
+// so that the same command succeeds whether or not the plan has been applied.
+func (p *Plan) subdirectorySettings(dirs []string) string {
+	// Without --ignore-formatted, or to bootstrap a quorum, every directory must be unformatted.
+	isNewNode := len(p.Formatted) == 0 && len(p.repaired) == 0
+	mustBeUnformatted := !p.IgnoreFormatted || p.hasInitialVoters()
+	if isNewNode && mustBeUnformatted && !p.DryRun {
+		dirs = sortedDirectories(p.Node)
+	}
+	replace := func(dir string) string {
+		if slices.Contains(dirs, dir) {
+			return fsx.Join(dir, "kafka")
+		}
+		return dir
+	}
+
+	settings := config.LogDirsKey + "=" + strings.Join(sliceutil.Map(p.Node.LogDirs, replace), ",")
+	if p.Node.IsSet(config.MetadataDirKey) && slices.Contains(dirs, p.Node.MetadataLogDir) {
+		settings += " and " + config.MetadataDirKey + "=" + replace(p.Node.MetadataLogDir)
+	}
+	return settings
 }
 
 // moveFilesAdvice completes the advice to give a formatted log directory another path.

@@ -7,11 +7,13 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
 	"github.com/kraftctl/kraftctl/access/source/kafkaversion"
 	"github.com/kraftctl/kraftctl/access/source/nodeconfig"
+	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/fault"
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/inputfs"
@@ -292,7 +294,11 @@ func (c *ConfigFile) Lint(version release.Release, overrides []config.Property, 
 		if f.Line > 0 && !c.options.FromVariables {
 			place = fmt.Sprintf("configuration line %d", f.Line)
 		}
-		if model.IsDataDirKey(f.Key) {
+		switch {
+		case !model.IsDataDirKey(f.Key):
+		case format.IsUnusedNode(c.Check(version, overrides...).Node):
+			f.Fix = f.Fix.MapText(strings.NewReplacer(model.DataDirCaution, "Then run this command again.").Replace)
+		default:
 			f.Fix = f.Fix.Thenf("Otherwise, run this command again after the change.")
 		}
 		warnings = append(warnings, fmt.Sprintf("%s: %s [%s]. %s", place, f.Message, f.Rule, f.Fix))

@@ -127,6 +127,13 @@ var RecreateMetaProperties = &Procedure{
 	ReliesOn: []*Fact{MetaPropertiesIsLost},
 }
 
+// ConvertMetaProperties lets a broker that was formatted for KRaft start in ZooKeeper mode.
+var ConvertMetaProperties = &Procedure{
+	Name:     "convert-meta-properties",
+	Action:   "If a migration is being rolled back, convert a broker's meta.properties from version 1 to version 0.",
+	ReliesOn: []*Fact{DiskHasBrokerID},
+}
+
 // RestoreDirectoryID gives a disk the vote that the quorum has recorded for it.
 var RestoreDirectoryID = &Procedure{
 	Name:     "restore-directory-id",
@@ -153,6 +160,14 @@ var FormatAgain = &Procedure{
 	Name:     "format-again",
 	Action:   "Move the contents of an unused node's log directories elsewhere, and format the node again.",
 	ReliesOn: []*Fact{NodeIsUnused},
+}
+
+// SetClonedDataAside turns the copy of a broker's host into a new broker.
+var SetClonedDataAside = &Procedure{
+	Name: "set-cloned-data-aside",
+	Action: "If a host is a clone of a broker that still has its own disks, move the copied data out of the log " +
+		"directories, and format the clone with a new node ID.",
+	ReliesOn: []*Fact{DisksHaveOneOtherOwner},
 }
 
 // DowngradeFeatures prepares a cluster for an older Kafka version.
@@ -206,6 +221,12 @@ var (
 			"for disk errors.",
 	}
 
+	// DiskHasBrokerID keeps the disk of another node, such as a controller, from being converted.
+	DiskHasBrokerID = &Fact{
+		Statement:    "The node ID in meta.properties is the broker's ID.",
+		HowToFindOut: "Run 'kraftctl info' on the log directory to see which node the disk belongs to.",
+	}
+
 	// VoterHasOriginalLog keeps an empty disk from voting in the name of a lost one.
 	VoterHasOriginalLog = &Fact{
 		Statement: "The voter's disk still has its metadata records, or the cluster has none yet.",
@@ -224,6 +245,12 @@ var (
 		Statement: "The log directories have no metadata records, no replicas and no trace of an elected leader.",
 		HowToFindOut: "Keep the log directories as they are, because the cluster may already have run.\nRun " +
 			"'kraftctl inspect compare' on the log directories of all nodes to see which have metadata records.",
+	}
+
+	// DisksHaveOneOtherOwner does not show that the disks are copies, which only the operator knows.
+	DisksHaveOneOtherOwner = &Fact{
+		Statement:    "All data in the log directories belongs to one other node, which is not known to lack its disks.",
+		HowToFindOut: "Run 'kraftctl info' on the log directories of both hosts to see which node they belong to.",
 	}
 
 	// DowngradeKeepsRecordFormat is what Kafka calls a safe downgrade.

@@ -17,6 +17,10 @@ import (
 const VotersCaution = "Before you change the voters of a cluster that has already run, " +
 	"read 'kraftctl help static-voters'."
 
+// DataDirCaution belongs to a fix that changes the path of a log directory.
+const DataDirCaution = "If the node has already run, first read 'kraftctl help move-log-directory', " +
+	"because Kafka does not move its data."
+
 const dynamicVotersCaution = "If the cluster has already run, the files do not decide the voters, so also add or " +
 	"remove them as 'kraftctl help controllers' describes."
 
@@ -26,9 +30,8 @@ var keyCautions = []struct {
 	caution string
 }{
 	{
-		keys: []string{config.LogDirsKey, config.LogDirKey, config.MetadataDirKey},
-		caution: "If the node has already run, first read 'kraftctl help move-log-directory', " +
-			"because Kafka does not move its data.",
+		keys:    []string{config.LogDirsKey, config.LogDirKey, config.MetadataDirKey},
+		caution: DataDirCaution,
 	},
 	{
 		keys: []string{

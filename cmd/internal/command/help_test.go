@@ -97,6 +97,7 @@ func TestHelpKeepsItsTopicNames(t *testing.T) {
 		lost-quorum special-cases clients-after-recovery lost-metadata-log lost-nodes cluster-crash returned-nodes
 		roll-back-recovery strimzi-recovery controllers lost-controller-disk move-metadata-log copy-metadata-log
 		deploy move-log-directory lost-meta-properties two-metadata-logs override-refusal images backups upgrade
+		cloned-broker
 		strimzi connect ci review-change verdicts glossary guarantees limitations inputs metadata-logs
 		kafka-version ansible environment exit-codes kubernetes ssh terraform
 		power-failure log-directories recover-kubernetes after-recovery refusals readiness migrate`

@@ -44,10 +44,11 @@ var (
 		Slug:     "meta-properties-invalid",
 		Severity: finding.Error,
 		What: "A meta.properties file is empty, incomplete or unreadable, which can happen after a power " +
-			"failure. Kafka 3.3 also rejects a file that was written in ZooKeeper mode.",
+			"failure. A broker in ZooKeeper mode also rejects a file that was written for KRaft, and Kafka 3.3 in " +
+			"KRaft mode rejects a file that was written in ZooKeeper mode.",
 		Why: "The node will fail to start, although its data is still on disk.",
-		Fix: "Run 'kraftctl preflight' with the node's configuration file, which prints the 'kraftctl ensure' " +
-			"command that repairs meta.properties.",
+		Fix: "Run 'kraftctl preflight' with the node's configuration file, which prints the command that " +
+			"repairs meta.properties.",
 	})
 
 	quorumState = finding.Register(finding.Rule{

@@ -93,6 +93,40 @@ func checkZooKeeperDirectories(p *check.Pass, n *check.Node) {
 			p.Report(f)
 		}
 	}
+	checkZooKeeperMetaVersion(p, n)
+}
+
+// checkZooKeeperMetaVersion predicts the exit of a ZooKeeper broker on a disk that was formatted for KRaft,
+// for example during a migration that was then rolled back (KAFKA-20762).
+func checkZooKeeperMetaVersion(p *check.Pass, n *check.Node) {
+	// Since Kafka 3.7, KafkaServer.startup accepts version 1 while the migration is enabled.
+	if !n.IsPlainZooKeeperBroker() && n.Version >= release.V3_7 {
+		return
+	}
+
+	var files []string
+	hasOwnID := true
+	for _, dir := range n.DataDirectories() { // the broker does not read a separate metadata.log.dir
+		meta := dir.Meta.Value
+		if meta.State == facts.Formatted && !meta.IsFromZooKeeper {
+			files = append(files, metaprops.FileIn(dir.Path))
+			hasOwnID = hasOwnID && (n.NodeID < 0 || meta.HasNodeID(n.NodeID))
+		}
+	}
+	if len(files) == 0 {
+		return
+	}
+
+	f := loadrules.MetaProperties.At(finding.Place{File: files[0]},
+		"the log directory was formatted for KRaft, but the broker is configured for ZooKeeper")
+	f = f.WithEvidence("meta.properties has version=1, and ZooKeeper mode requires version=0")
+	convert := finding.NewCommand("sed", "-i.kraft", "-e", "s/^version=1/version=0/", "-e", "s/^node.id=/broker.id=/")
+	f.Fix = finding.Casef("If the broker was formatted during a migration that you are rolling back").
+		Thenf("As the user that runs Kafka, convert meta.properties to version 0.").Run(convert.With(files...)).
+		Risky(risky.ConvertMetaProperties, risky.Observed{risky.DiskHasBrokerID: hasOwnID}).
+		Casef("If the cluster runs in KRaft mode").
+		Thenf("Restore the broker's KRaft configuration, which has process.roles.")
+	p.Exit(n, f, "Found unexpected version in "+files[0])
 }
 
 // checkMetaProperties checks the meta.properties file of one log directory.

@@ -347,7 +347,8 @@ func rejectOtherNode(p *check.Pass, n *check.Node, dir *facts.Directory) {
 	file := metaprops.FileIn(dir.Path)
 	f := rules.MetaNodeIDDiffers.Finding(finding.Place{File: file},
 		"the log directory belongs to node %d, but %s has node.id=%d", *stored, n.File, n.NodeID)
-	f.Fix = finding.Fixf("Mount the disk of node %d, or correct node.id.", n.NodeID).
+	f.Fix = finding.Fixf("Mount the disk of node %d, or correct node.id if no other host has node.id=%d.",
+		n.NodeID, *stored).
 		Casef("If Kafka is started with --override node.id=%d", *stored).
 		Thenf("Pass --set node.id=%d to kraftctl.", *stored)
 
@@ -362,6 +363,7 @@ func rejectOtherNode(p *check.Pass, n *check.Node, dir *facts.Directory) {
 	} else if slices.ContainsFunc(p.AllNodes, ownsID) {
 		f.Fix = replaceDirectoryFix(n, dir)
 	}
+	f.Fix = withCloneOption(p, f.Fix, n, dir)
 	rejectForeignDirectory(p, n, f, fmt.Sprintf("Stored node id %d doesn't match previous node id %d in %s.",
 		*stored, n.NodeID, file))
 }

@@ -53,8 +53,10 @@ func (app *App) Warn(err error, consequence string) {
 func (app *App) warn(message string, details ...string) {
 	lines := append([]string{message}, details...)
 	app.warnings = append(app.warnings, strings.Join(lines, "\n"))
-	fmt.Fprintf(app.Err, "kraftctl: warning: %s\n", strings.Join(text.Escaped(lines), "\n  "))
+	fmt.Fprintln(app.Err, warningPrefix+strings.Join(text.Escaped(lines), "\n  "))
 }
+
+const warningPrefix = "kraftctl: warning: "
 
 // Warnings returns the warnings that app has printed so far, for a report to repeat: automation
 // often hides standard error after a success. The result is never nil.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -23,10 +24,30 @@ func (n Notes) Note(message string, details ...string) {
 
 // Warn prints a warning.
 func (n Notes) Warn(message string) {
-	if variables := n.app.Opener.DescribeVariables(message); variables != "" {
-		message += " (" + variables + ")"
+	n.app.warn(n.withVariables(message))
+}
+
+// WarnInLines is like Warn, but starts a line for each sentence. It wraps all but the first one, which
+// must stay searchable. Warn suits the log of a service, in which one line is one entry.
+func (n Notes) WarnInLines(message string) {
+	const width, indent = 80, "  "
+
+	message = n.withVariables(message)
+	n.app.warnings = append(n.app.warnings, message)
+
+	headline, advice, hasAdvice := strings.Cut(text.Escape(message), ". ")
+	fmt.Fprintln(n.app.Err, warningPrefix+headline)
+	if hasAdvice {
+		fmt.Fprintln(n.app.Err, output.Wrap(indent+strings.ReplaceAll(advice, ". ", ".\n"+indent), width))
 	}
-	n.app.warn(message)
+}
+
+// withVariables appends the environment variables that set the keys in message, if there are any.
+func (n Notes) withVariables(message string) string {
+	if variables := n.app.Opener.DescribeVariables(message); variables != "" {
+		return message + " (" + variables + ")"
+	}
+	return message
 }
 
 // Advise prints a warning that a correct setup can cause too.

@@ -141,6 +141,9 @@ func runInfo(app *cli.App, node *config.Node) error {
 		return err
 	}
 	warnings := append(unreportedProblems(dirs, info), encodingFaults(dirs)...)
+	if err := format.CheckMigrated(node); err != nil {
+		warnings = append(warnings, err.Error()+". See 'kraftctl help migrate'.")
+	}
 
 	report := infoJSON{
 		Version:      1,

@@ -91,7 +91,16 @@ func newLogDirReport(dir metalog.LogDir, state format.Directory) *logDirReport {
 		r.Notes = append(r.Notes, "in "+metaprops.Name+", "+fault)
 	}
 
+	isFromZooKeeper := format.WasCreatedByZooKeeperBroker(state.Stored)
+	if isFromZooKeeper {
+		r.Notes = append(r.Notes, "created by a broker in ZooKeeper mode (meta.properties has version=0)")
+	}
+
 	switch {
+	case !dir.HasMetadata() && isFromZooKeeper:
+		r.Notes = append(r.Notes,
+			"no metadata log found; it is in another log directory, or the broker has not been migrated",
+			"KRaft can use the topics only after a migration; see 'kraftctl help migrate'")
 	case !dir.HasMetadata():
 		r.Notes = append(r.Notes,
 			"no metadata log found; it is in another log directory, or the node has never been started")
