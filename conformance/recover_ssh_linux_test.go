@@ -51,7 +51,8 @@ func TestJumpHostPrompts(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			before := lab.countFailedLogins(t)
 			screen, code := lab.runOnTerminal(t, command(test.hostPattern), test.answer, test.firstDelay)
-			if prompts := strings.Count(screen, passphrasePrompt); code != test.wantCode || prompts != test.wantPrompts {
+			prompts := strings.Count(screen, passphrasePrompt)
+			if code != test.wantCode || prompts != test.wantPrompts {
 				t.Errorf("exit code %d after %d prompts, want %d after %d:\n%s",
 					code, prompts, test.wantCode, test.wantPrompts, screen)
 			}

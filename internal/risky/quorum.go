@@ -249,7 +249,8 @@ var (
 
 	// DisksHaveOneOtherOwner does not show that the disks are copies, which only the operator knows.
 	DisksHaveOneOtherOwner = &Fact{
-		Statement:    "All data in the log directories belongs to one other node, which is not known to lack its disks.",
+		Statement: "All data in the log directories belongs to one other node, which is not known to lack " +
+			"its disks.",
 		HowToFindOut: "Run 'kraftctl info' on the log directories of both hosts to see which node they belong to.",
 	}
 
