@@ -248,6 +248,7 @@ func TestAccessControlThatStrimziDrops(t *testing.T) {
 		open       = "{name: tls, port: 9093, tls: true}"
 		mutual     = "{name: mutual, port: 9094, tls: true, authentication: {type: tls}}"
 		plain      = "{name: plain, port: 9092, tls: false}"
+		requireTLS = "for listener tls in"
 	)
 	listeners := func(entries ...string) string { return "|listeners: [" + strings.Join(entries, ", ") + "]" }
 	for fields, want := range map[string]string{
@@ -256,10 +257,10 @@ func TestAccessControlThatStrimziDrops(t *testing.T) {
 		"config: {authorizer.class.name: a.B}":                                                    "set type: custom",
 		"config: {authorizer.class.name: ''}":                                                     "",
 		"config: {super.users: 'User:a'}":                                                         "",
-		clientAuth + listeners(open, mutual):                                                      "for listener tls in",
+		clientAuth + listeners(open, mutual):                                                      requireTLS,
 		clientAuth + listeners(mutual, plain):                                                     "",
 		"config: {ssl.client.auth: none}" + listeners(open):                                       "",
-		"config: {listener.name.other.ssl.client.auth: required}" + listeners(open):               "for listener tls in",
+		"config: {listener.name.other.ssl.client.auth: required}" + listeners(open):               requireTLS,
 		"config: {listener.name.mutual-9094.ssl.client.auth: required}" + listeners(open, mutual): "",
 	} {
 		const indent = "\n    "

@@ -270,7 +270,11 @@ func TestCertainHarmBetweenNodes(t *testing.T) {
 		{release.V4_4, dedicated, settings{"": unclean + "true"}, ""},
 
 		{release.V4_4, combined, settings{"k1": year, "k2": year}, "k3 error" + onBroker},
-		{release.V4_4, combined, settings{"k1": "log.retention.ms=-1"}, "k2 error" + onBroker + ", k3 error" + onBroker},
+		{
+			release.V4_4, combined,
+			settings{"k1": "log.retention.ms=-1"},
+			"k2 error" + onBroker + ", k3 error" + onBroker,
+		},
 		{release.V4_4, combined, withThird("168"), "k3 error" + onBroker},
 		{release.V4_4, combined, withThird("72"), "k3 warning" + onBroker},
 		{release.V4_4, combined, settings{"k1": "log.retention.hours=72"}, "k1 warning" + onBroker},

@@ -202,7 +202,7 @@ func checkRetentionOnControllers(c *model.Cluster, r *model.Rule) {
 
 		key := n.FirstSetKey(keys...)
 		r.Report(n, key, "%s is set on this controller, but the brokers keep the default", key).
-			Because("Only brokers apply the retention of topics, so the value on a dedicated controller has no effect.").
+			Because("Only brokers apply the retention of topics, so the value on a controller has no effect.").
 			Advise("Set %s=%s on all brokers.", key, n.KnownText(key)).
 			CompareWith(broker, key, "a broker, for comparison")
 	}
