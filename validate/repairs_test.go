@@ -53,6 +53,8 @@ func TestCorrectedStorageIsAnError(t *testing.T) {
 	withVariable := func(value string) memoryFS {
 		return composeCluster.edit("DIRS: /var/lib/kafka/data", "DIRS: '/var/lib/kafka/data/"+value+"'")
 	}
+	inContainer := composeCluster.edit("DIRS: /var/lib/kafka/data", "DIRS: /tmp/kafka-logs")
+	onePod := claimCluster.edit("replicas: 3", "replicas: 1")
 	for name, versions := range map[string][2]memoryFS{
 		"comment":           {withDirs("/data # disk"), withDirs("/data")},
 		"quotes":            {withDirs(`"/data"`), withDirs("/data")},
@@ -61,6 +63,10 @@ func TestCorrectedStorageIsAnError(t *testing.T) {
 		"misspelled key":    {withDirs("/a\nmetadata.log.dirs=/b"), withDirs("/a\nmetadata.log.dir=/b")},
 		"variable":          {withVariable("a # b"), withVariable("a")},
 		"beside the volume": {composeCluster.edit("store:/var/lib/kafka/data", "store:/var/lib/kafka"), composeCluster},
+		"default directory": {withDirs("/data").edit("log.dirs", "log.dris"), withDirs("/data")},
+		"unused volume":     {inContainer, composeCluster},
+		"mount moves":       {inContainer, inContainer.edit("store:/var/lib/kafka/data", "store:/tmp/kafka-logs")},
+		"unused claim":      {onePod.edit("/var/lib/kafka/data/kraft", "/tmp/kraft"), onePod},
 	} {
 		base, head := versions[0], versions[1]
 		changes := findChanges(t, base, head)
@@ -79,6 +85,9 @@ func TestCorrectedStorageIsAnError(t *testing.T) {
 
 	checkChange(t, "comment on another setting", withDirs("/data\nclient.id=a # b"), withDirs("/data\nclient.id=a"))
 	checkChange(t, "comment that stays", withDirs("/data # disk"), withDirs("/data # disk\nclient.id=a"))
+	checkChange(t, "volume that stays unused", inContainer, inContainer.edit("4.1.0", "4.2.0"))
+	checkChange(t, "no volume before", inContainer.edit("[store:/var/lib/kafka/data]", "[]"), composeCluster)
+	checkChange(t, "tmpfs before", inContainer.edit("    volumes", "    tmpfs: [/tmp]\n    volumes"), composeCluster)
 
 	// The joined line may be a secret, so the old directory is not shown.
 	report := reviewChange(t, withDirs("/data\\\nnum.partitions=3"), withDirs("/data\nnum.partitions=3"))
