@@ -312,6 +312,22 @@ func TestCertainHarmBetweenNodes(t *testing.T) {
 	}
 }
 
+func TestFixForControllerRetentionDeletesNothing(t *testing.T) {
+	for setting, want := range map[string]string{
+		"log.retention.hours=8760":    "Set log.retention.hours=8760 on all brokers.",
+		"log.retention.ms=-1":         "Set log.retention.ms=-1 on all brokers.",
+		"log.retention.hours=1":       "Remove log.retention.hours from the controllers.",
+		"log.retention.bytes=5000000": "Remove log.retention.bytes from the controllers.",
+	} {
+		files := filesWithDefaults("c1 c2 c3 b1 b2 b3", map[string]string{"c": setting})
+		report := checkFiles(t, files, validate.Options{Release: release.V4_4})
+		got := findingsOfRule(report.Findings, "topic-defaults-differ")
+		if len(got) != 1 || !strings.HasPrefix(got[0].Fix.Text, want) {
+			t.Errorf("with %s on the controllers: got %v, want the fix %q", setting, got, want)
+		}
+	}
+}
+
 func TestFixForFewerReplicasLowersTheMinimum(t *testing.T) {
 	files := filesWithDefaults("c1 c2 c3 b1", map[string]string{"b": "min.insync.replicas=2"})
 	for version, want := range map[release.Release]bool{release.V3_6: true, release.V3_7: false} {

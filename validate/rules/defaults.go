@@ -201,10 +201,15 @@ func checkRetentionOnControllers(c *model.Cluster, r *model.Rule) {
 		}
 
 		key := n.FirstSetKey(keys...)
-		r.Report(n, key, "%s is set on this controller, but the brokers keep the default", key).
+		f := r.Report(n, key, "%s is set on this controller, but the brokers keep the default", key).
 			Because("Only brokers apply the retention of topics, so the value on a controller has no effect.").
-			Advise("Set %s=%s on all brokers.", key, n.KnownText(key)).
-			CompareWith(broker, key, "a broker, for comparison")
+			Advise("Remove %s from the controllers. On the brokers, the value would delete more records.", key)
+		valueOf := func(n *model.Node) string { return normalizedValue(n, keys) }
+		if isLongest := retainsMost([]*model.Node{n, broker}, key, valueOf); isLongest(n) {
+			f.Advise("Set %s=%s on all brokers.", key, n.KnownText(key))
+		}
+		f.NeedsNoCaution = true // neither fix shortens the retention
+		f.CompareWith(broker, key, "a broker, for comparison")
 	}
 }
 
