@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftctl/kraftctl/internal/fsx"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/metaprops"
 )
 
@@ -71,13 +72,14 @@ func (a *Assessment) inState(state DirectoryState) []Directory {
 // Ensure compares the log directories with req and plans to format the unformatted ones.
 //
 // Unlike [NewPlan], it returns the conflicts instead of failing. A directory is also a conflict
-// if it is from a ZooKeeper cluster, or if a running node has locked it while formatting is needed.
-// Nothing is planned if there is a conflict.
+// if a controller has it from a ZooKeeper cluster, or if a running node has locked it while formatting
+// is needed. Nothing is planned if there is a conflict.
 //
 // Ensure leaves two checks of metadata logs to the caller, which must make them before it applies
 // the plan. It plans to recreate the meta.properties of a directory with metadata records, although
 // a log records neither its cluster nor its node. It also plans if a log is in the wrong directory,
-// which [Storage.Assess] reports. NewPlan refuses both.
+// which [Storage.Assess] reports. NewPlan refuses both. The caller must also check that a broker with a
+// disk from ZooKeeper mode has been migrated; see [CheckMigrated].
 //
 // Ensure validates all of req only if a directory needs formatting, and then fails like NewPlan.
 // It does not check that the required fields of req are set. It also fails while another
@@ -97,7 +99,7 @@ func Ensure(req Request) (*Assessment, error) {
 	}
 
 	assessment := &Assessment{Directories: plan.assessDirectories(clusterID)}
-	assessment.markZooKeeperDirectories()
+	assessment.markZooKeeperDirectories(plan.Node)
 	needsFormatting := len(assessment.inState(StateUnformatted)) > 0
 	if !needsFormatting || len(assessment.Conflicts()) > 0 {
 		return assessment, nil
@@ -123,8 +125,9 @@ func Ensure(req Request) (*Assessment, error) {
 	return assessment, nil
 }
 
-// markZooKeeperDirectories marks the directories that a ZooKeeper broker has created as conflicts.
-func (a *Assessment) markZooKeeperDirectories() {
+// markZooKeeperDirectories marks the directories whose meta.properties has version 0 as conflicts,
+// unless the node may be a migrated broker, which keeps that version.
+func (a *Assessment) markZooKeeperDirectories(node *config.Node) {
 	for i, dir := range a.Directories {
 		stored := dir.Stored.Properties
 		switch {
@@ -133,9 +136,12 @@ func (a *Assessment) markZooKeeperDirectories() {
 			// Kafka also assumes version 0 if it cannot read the version.
 			a.Directories[i] = dir.conflictBecauseIt("has a meta.properties in which "+stored.EncodingFault,
 				"save meta.properties as ASCII")
-		default:
+		case !node.IsController():
+			// Only the controllers can tell a migrated broker that has lost its metadata log.
+		case CheckMigrated(node) != nil:
 			a.Directories[i] = dir.conflictBecauseIt("is formatted for a ZooKeeper cluster (meta.properties version 0)",
-				"if this broker is migrating from ZooKeeper, do not format it; otherwise, correct the path in log.dirs")
+				"to keep the topics, restore the broker's ZooKeeper configuration, and see 'kraftctl help migrate'; "+
+					"otherwise, correct the path in log.dirs")
 		}
 	}
 }

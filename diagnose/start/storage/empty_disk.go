@@ -194,6 +194,9 @@ func mustWaitForCluster(p *check.Pass, n *check.Node, cause facts.Cause) bool {
 	if !formatsEmptyDisk(n) {
 		return false // a node that is already formatted must be able to restart in a new cluster
 	}
+	if infer.HasZooKeeperDisk(n) {
+		return true // the node is not new, and only the controllers can show that it was migrated
+	}
 
 	// Formatting cannot be undone, so even a first deployment allows it only if no controller could be reached.
 	return cause != facts.Unreachable
@@ -303,6 +306,9 @@ func clusterMayBeNew(p *check.Pass, n *check.Node, reason facts.Reason) bool {
 	}
 	if infer.EvidenceOfEmptiedVoter(n) != "" {
 		return false
+	}
+	if infer.HasZooKeeperDisk(n) {
+		return false // such a disk needs a migration, not a first deployment
 	}
 	return infer.EvidenceOfExistingCluster(p) == ""
 }
