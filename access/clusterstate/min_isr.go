@@ -222,6 +222,11 @@ func ConfigureTimeline(
 			var static topicconfig.StaticConfigs
 			configure(&static, node)
 			values[node.NodeID] = static.Defaults
+
+			// Each leader applies its own value, so only the highest gives a bound for all.
+			if millis, isValid := node.Int("replica.lag.time.max.ms"); isValid {
+				opts.Timeouts.Lag = max(opts.Timeouts.Lag, time.Duration(millis)*time.Millisecond)
+			}
 		}
 
 		// Only the controllers apply this setting, but the files of a cluster often share it.
@@ -229,7 +234,7 @@ func ConfigureTimeline(
 		_, isSet := node.ExplicitValue(timeoutKey)
 		isEvidence := isSet || node.IsController()
 		if millis, isValid := node.Int(timeoutKey); isValid && isEvidence && !hasControllerTimeout {
-			opts.SessionTimeout = time.Duration(millis) * time.Millisecond
+			opts.Timeouts.Session = time.Duration(millis) * time.Millisecond
 			hasControllerTimeout = node.IsController()
 		}
 	}

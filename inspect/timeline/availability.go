@@ -1,7 +1,7 @@
 package timeline
 
-// This file decides what is unavailable. The decision reads only the state, so it does not depend on how
-// the records were read. A record only tells which part of the state to examine again, and the time.
+// This file tells the tracker of outages what the records have changed, and reports the events of the
+// minimum ISR. A record only tells which part of the state to examine again, and the time.
 
 import (
 	"maps"
@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/kraftctl/kraftctl/inspect/early"
+	"github.com/kraftctl/kraftctl/inspect/outage"
 	"github.com/kraftctl/kraftctl/inspect/topicconfig"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
@@ -25,212 +26,53 @@ func (o *Options) judgesAvailability() bool {
 	return !o.hasExactKinds && slices.ContainsFunc(availabilityKinds, o.wants)
 }
 
-// An availability tells which writes a partition accepts.
-type availability uint8
-
-const (
-	available   availability = iota
-	underMinISR              // the partition has a leader, but rejects writes with acks=all
-	offline                  // the partition has no leader
-	undecided                // the leader or the minimum is unknown, and the ISR may be too small
-)
-
-// kind returns the kind of outage that a partition with this availability has, or "".
-func (a availability) kind() Kind {
-	switch a {
-	case offline:
-		return PartitionOffline
-	case underMinISR:
-		return UnderMinISR
-	default:
-		return ""
-	}
-}
-
-// outcome returns the outcome of an outage that this availability follows.
-func (a availability) outcome() Outcome {
-	switch a {
-	case offline:
-		return WentOffline
-	case underMinISR:
-		return WentUnderMinISR
-	default:
-		return Recovered
-	}
-}
-
-// judge returns the availability of p. required is the minimum ISR if p is below it.
-func (o *observer) judge(topic string, p *image.Partition) (_ availability, required int) {
-	if p.Offline() {
-		return offline, 0
-	}
-
-	configs := o.resolver()
-	if !o.hasTopicMinISR {
-		topic = "" // saves a lookup for nearly every record of a busy log
-	}
-	if o.early != nil {
-		// Any broker config may precede the first record, and the brokers may be too old to cap the minimum.
-		configured, err := strconv.Atoi(configs.Overrides(topic)[minISRKey])
-		if err != nil || configured > len(p.Replicas) {
-			return undecided, 0
-		}
-	}
-	if !configs.IsShortOfReplicas(topic, p) {
-		return available, 0
-	}
-
-	switch required, isAssumed := configs.MinISR(topic, p); {
-	case isAssumed && o.opts.QueryBrokers != nil && o.isMatch && o.outages.isFollowing:
-		o.opts.Static.UseBrokerValues(o.opts.QueryBrokers())
-		o.opts.QueryBrokers = nil
-		o.configs = nil
-		return o.judge(topic, p)
-	case isAssumed:
-		return undecided, 0
-	case len(p.ISR) < required:
-		return underMinISR, required
-	default:
-		return available, 0
-	}
-}
-
-// judgeOlder is like [observer.judge] for a partition of an older topic, whose minimum is unknown.
-func judgeOlder(p *early.Partition) availability {
-	if p.Known.Has(early.Leader) && p.Offline() {
-		return offline
-	}
-	return undecided
-}
-
-// A brokerState is what the records so far prove about a broker.
-type brokerState struct {
-	image.Broker
-	isKnown bool // the broker is registered, and the records show whether it is fenced
-}
-
-func (b *brokerState) isUnfenced() bool { return b.isKnown && !b.Fenced }
-
-// brokerState returns a copy of the state of a broker.
-func (o *observer) brokerState(id int32) brokerState {
-	if broker := o.state().Brokers[id]; broker != nil {
-		return brokerState{Broker: *broker, isKnown: true}
-	}
-	if o.early != nil {
-		if older, exists := o.early.Broker(o.state(), id); exists {
-			return brokerState{Broker: older.Broker, isKnown: older.Known.Has(early.Fenced)}
-		}
-	}
-	return brokerState{Broker: image.Broker{ID: id}}
-}
-
-// isDown reports whether a broker has an outage. A new broker has none before it first serves clients.
-func (o *observer) isDown(b *brokerState) bool {
-	return b.isKnown && b.Fenced && !o.neverUnfenced[b.ID]
-}
-
-// failedDirectories counts the replicas in each log directory that its broker does not list as online.
-func failedDirectories(state *image.Image) map[logDirectory]int {
-	counts := map[logDirectory]int{}
-	for id := range state.Topics.IDs() {
-		topic := state.Topics.ByID(id)
-		if !topic.HasUnsettled() {
-			continue // a replica in a failed directory is neither in sync nor the leader
-		}
-		for p := range topic.Partitions() {
-			for i, replica := range p.Replicas {
-				broker := state.Brokers[replica]
-				if broker != nil && !broker.HasOnlineReplica(&p) && !p.Directories[i].ReservedDirectory() {
-					counts[logDirectory{broker: replica, id: p.Directories[i]}]++
-				}
-			}
-		}
-	}
-	return counts
-}
-
-// resolver returns the resolver for the current state.
-func (o *observer) resolver() *topicconfig.Resolver {
-	if o.configs == nil {
-		o.configs = new(topicconfig.NewResolver(o.state(), o.opts.Static))
-	}
-	return o.configs
-}
-
-// noteConfigChange discards the resolver if a record that has been applied can change its answers.
-func (o *observer) noteConfigChange(record metadata.Record) {
-	switch r := record.(type) {
-	case *metadata.ConfigRecord:
-		if r.Name == minISRKey {
-			o.configs = nil
-			o.hasTopicMinISR = o.hasTopicMinISR || r.ResourceType == image.TopicConfig
-		}
-	case *metadata.TopicRecord, *metadata.RemoveTopicRecord:
-		if o.hasTopicMinISR {
-			o.configs = nil // the name now stands for another topic
-		}
-	case *metadata.RegisterBrokerRecord, *metadata.UnregisterBrokerRecord, *metadata.FeatureLevelRecord:
-		o.configs = nil
-	}
-}
-
 // position returns the position of the current record.
-func (o *observer) position() position {
-	return position{offset: o.step.Offset, time: o.step.Timestamp}
-}
-
-// followOutages makes the tracker follow the records from next on, and examines the whole state before them.
-func (o *observer) followOutages(next position) {
-	state := o.state()
-
-	// The state held since its last record, which may precede the selected range.
-	since := next
-	if state.Provenance.Timestamp > 0 {
-		since.time = min(max(state.Provenance.Timestamp, o.opts.FromTime), next.time)
-	}
-	beginsRange := o.outages.resume(since)
-	o.examineState(since)
-	if beginsRange {
-		o.outages.inheritCauses(since.offset)
-	}
+func (o *observer) position() outage.Position {
+	return outage.Position{Offset: o.step.Offset, Time: o.step.Timestamp}
 }
 
 // examineState tells the tracker everything that is unavailable from a position on.
-func (o *observer) examineState(since position) {
+func (o *observer) examineState(since outage.Position) {
 	state := o.state()
-	brokers := slices.AppendSeq(slices.Collect(maps.Keys(state.Brokers)), maps.Keys(o.outages.brokers))
+	brokers := slices.AppendSeq(o.outages.DownBrokers(), maps.Keys(state.Brokers))
 	if o.early != nil {
 		brokers = slices.AppendSeq(brokers, o.early.BrokerIDs())
 	}
+	var down []int32
 	for _, id := range brokers {
-		broker := o.brokerState(id)
-		o.outages.setBroker(id, o.isDown(&broker), since, causeNotShown, EndUnknown)
+		broker := brokerStateIn(state, o.early, id)
+		o.examineBroker(&broker, since, outage.CauseNotShown, outage.EndUnknown)
+		if o.isDown(&broker) {
+			down = append(down, id)
+		}
 	}
-	o.examineDirectories(since, causeNotShown)
+	o.examineDirectories(since, outage.CauseNotShown)
 
 	if !o.judgesAvailability {
 		return
 	}
 	o.uncapped = state.UncappedBrokers()
-	o.outages.endMissingTopics(state, since)
+	o.outages.EndMissingTopics(state, since)
 	for _, topic := range o.suspectTopics() {
 		for p := range topic.Partitions() {
-			o.isMatch = o.opts.MatchesPartition(topic, &p)
-			update := o.examine(topic, &p)
-			update.at = since
-			update.beganEarlier = true
-			o.outages.setPartition(&update)
+			update := o.examine(topic, &p, since)
+			update.BeganEarlier = true
+			o.outages.SetPartition(&update)
 		}
 	}
+	o.examineFencedMembers(down, since, true)
+
 	if o.early != nil {
 		for topic, id := range o.early.OfflinePartitions() {
 			record := &metadata.PartitionChangeRecord{TopicId: topic.ID, PartitionId: id}
-			o.outages.setPartition(&partitionUpdate{
-				topic:      &topic.Topic,
-				id:         id,
-				at:         since,
-				onset:      onset{state: offline, broker: unknownNode, beganEarlier: true},
-				isSelected: o.matchesOlder(topic, record, since.offset),
+			o.outages.SetPartition(&outage.PartitionUpdate{
+				At:           since,
+				Topic:        &topic.Topic,
+				ID:           id,
+				Availability: outage.Offline,
+				Departed:     unknownNode,
+				BeganEarlier: true,
+				IsSelected:   o.matchesOlder(topic, record, since.Offset),
 			})
 		}
 	}
@@ -242,7 +84,7 @@ func (o *observer) suspectTopics() []*image.Topic {
 	for id := range o.state().Topics.IDs() {
 		// For an uncapped broker, even a complete ISR can be too small.
 		topic := o.state().Topics.ByID(id)
-		if len(o.uncapped) > 0 || topic.HasUnsettled() || o.outages.topics[id] != nil {
+		if len(o.uncapped) > 0 || topic.HasUnsettled() || o.outages.HasOpenPartitions(id) {
 			topics = append(topics, topic)
 		}
 	}
@@ -252,134 +94,150 @@ func (o *observer) suspectTopics() []*image.Topic {
 	return topics
 }
 
-// examine returns the state of p as an update without a position or a cause.
-func (o *observer) examine(topic *image.Topic, p *image.Partition) partitionUpdate {
-	state, required := o.judge(topic.Name, p)
-	o.noteUndecided(topic, p, state)
-	start := onset{state: state, minISR: required, broker: unknownNode}
-	return partitionUpdate{topic: topic, id: p.ID, isSelected: o.isMatch, onset: start}
+// examine returns the state of a partition that the current record has not changed itself.
+func (o *observer) examine(topic *image.Topic, p *image.Partition, at outage.Position) outage.PartitionUpdate {
+	o.isMatch = o.opts.MatchesPartition(topic, p)
+	update := outage.PartitionUpdate{
+		At: at, Topic: topic, ID: p.ID, ISR: p.ISR, Departed: unknownNode, IsSelected: o.isMatch,
+	}
+	update.Availability, update.MinISR = o.judgeOrQuery(topic.Name, p)
+	return update
 }
 
-// noteUndecided records that an outage of p may be missing, if its state is undecided.
-func (o *observer) noteUndecided(topic *image.Topic, p *image.Partition, state availability) {
-	if state == undecided && o.isMatch && len(p.ISR) < len(p.Replicas) {
-		o.outages.noteUnknownMinISR(topic.Name, o.early != nil)
+// judgeOrQuery is like [minISRJudge.judge]. If the answer is undecided and matters, it asks the brokers
+// for their minimum, or else notes that an outage may be missing.
+func (o *observer) judgeOrQuery(topic string, p *image.Partition) (_ outage.Availability, required int) {
+	availability, required := o.minISRs.judge(o.state(), topic, p)
+	if availability != outage.Undecided || !o.isMatch || !o.outages.IsFollowing() {
+		return availability, required
 	}
-}
-
-// examineDirectories passes the failed log directories to the tracker.
-func (o *observer) examineDirectories(at position, cause Cause) {
-	if o.outages.lists(DirectoryFailed) {
-		o.outages.setDirectories(failedDirectories(o.state()), o.state(), at, cause)
+	if o.early == nil && o.minISRs.queryBrokers() {
+		availability, required = o.minISRs.judge(o.state(), topic, p)
 	}
+	if availability == outage.Undecided && len(p.ISR) < len(p.Replicas) {
+		o.unknownMinISRs.add(topic, o.early != nil)
+	}
+	return availability, required
 }
 
 // followTransition examines a partition that the current record has changed. before is nil if it is new.
 func (o *observer) followTransition(topic *image.Topic, before, after *image.Partition) {
-	if !o.outages.isWatching() {
+	if !o.outages.IsFollowing() {
 		return
 	}
-
-	departed := int32(unknownNode)
+	update := outage.PartitionUpdate{
+		At: o.position(), Topic: topic, ID: after.ID, ISR: after.ISR, Departed: unknownNode, IsSelected: o.isMatch,
+	}
 	if before != nil {
-		departed = departedBroker(before, after)
-		o.outages.releaseDirectories(before, after, o.position())
+		update.Departed = outage.FindDeparted(before, after)
+		o.outages.MoveReplicas(before, after, update.At)
 	}
-	state := available
 	if o.judgesAvailability {
-		state = o.followAvailability(topic, before, after, departed)
+		o.followAvailability(&update, before, after)
 	}
 
-	switch {
+	switch departed := update.Departed; {
 	case departed != unknownNode && slices.Contains(after.Replicas, departed):
-		wasLeader := before.Leader == departed && after.Leader != departed
-		o.outages.departures.observeRemoval(departed, wasLeader, o.step.Timestamp)
-		o.noteStall(topic.Name, after.ID, state)
+		o.removals.add(departed, before.Leader == departed && after.Leader != departed, update.At.Time)
 	case before != nil && len(after.ISR) > len(before.ISR):
-		o.outages.departures.endRun()
+		o.removals = removalRun{}
+	}
+	if update.Departed != unknownNode {
+		o.followRemovals(&update, before, after)
 	}
 }
 
-// departedBroker returns the broker that has left the ISR or has left the partition without a leader, or unknownNode.
-func departedBroker(before, after *image.Partition) int32 {
-	switch {
-	case before.Offline():
-		return unknownNode
-	case after.Offline():
-		return before.Leader
+// followRemovals passes on the serving brokers that have left the ISR of a partition, but are still replicas.
+func (o *observer) followRemovals(update *outage.PartitionUpdate, before, after *image.Partition) {
+	if !o.listsStalls || !o.isMatch {
+		return
 	}
 	for _, id := range before.ISR {
-		if !slices.Contains(after.ISR, id) {
-			return id
+		if outage.HasDeparted(id, before, after) && slices.Contains(after.Replicas, id) &&
+			isServing(o.state(), o.early, id) {
+			o.outages.LeaveISR(update, id, before.Leader)
 		}
 	}
-	return unknownNode
 }
 
-// noteStall adds a partition to the latest removal, in case that turns out to follow a crash.
-func (o *observer) noteStall(topic string, id int32, next availability) {
-	if o.isMatch && o.listsStalls {
-		o.outages.departures.addPartition(partitionChange{topic: topic, partition: id, detail: string(next.outcome())})
-	}
-}
-
-// followAvailability reports how the current record has changed the availability of a partition, and
-// returns the new one.
-func (o *observer) followAvailability(topic *image.Topic, before, after *image.Partition, departed int32) availability {
-	to, required := o.judge(topic.Name, after)
-	from := available
+// followAvailability completes update, and reports how the current record has changed the availability.
+func (o *observer) followAvailability(update *outage.PartitionUpdate, before, after *image.Partition) {
+	update.Availability, update.MinISR = o.judgeOrQuery(update.Topic.Name, after)
+	from := outage.Available
 	if before == nil {
 		before = after
 	} else {
-		from, _ = o.judge(topic.Name, before)
+		from, _ = o.minISRs.judge(o.state(), update.Topic.Name, before)
 	}
 
-	o.noteUndecided(topic, after, to)
-	if from.kind() == to.kind() {
-		return to // most records change no outage
+	if from == outage.Undecided && o.early == nil && o.isMatch && o.minISRs.queryBrokers() {
+		from, _ = o.minISRs.judge(o.state(), update.Topic.Name, before)
 	}
+	if from.Kind() != update.Availability.Kind() {
+		o.reportAvailability(before, after, from, update)
+		update.BeganEarlier = from == outage.Undecided && update.Availability == outage.BelowMinISR
+	} else if !o.outages.AwaitsBrokers() {
+		return // most records change no outage
+	}
+	o.outages.SetPartition(update)
+}
 
-	start := onset{state: to, minISR: required, broker: departed}
-	update := partitionUpdate{onset: start, topic: topic, id: after.ID, at: o.position(), isSelected: o.isMatch}
-	o.reportAvailability(topic, before, after, from, &update)
-	update.beganEarlier = from == undecided && update.state == underMinISR
-	if from == offline && update.state == underMinISR {
-		o.scratchIDs = appendWithout(o.scratchIDs[:0], after.Replicas, after.ISR)
-		update.absent = o.scratchIDs
+// judgeOlder is like [outage.Judge] for a partition of an older topic, whose minimum is unknown.
+func judgeOlder(p *early.Partition) outage.Availability {
+	if p.Known.Has(early.Leader) && p.Offline() {
+		return outage.Offline
 	}
-	o.outages.setPartition(&update)
-	return update.state
+	return outage.Undecided
+}
+
+// findOlderDeparted is like [outage.FindDeparted] for a partition of an older topic. Without the previous
+// value, only the broker's own record can show which broker has departed.
+func findOlderDeparted(c *early.PartitionChange) int32 {
+	wasOffline := judgeOlder(&c.Before) == outage.Offline
+	switch losesLeader := judgeOlder(&c.After) == outage.Offline && !wasOffline; {
+	case losesLeader && c.Before.Known.Has(early.Leader):
+		return c.Before.Leader
+	case losesLeader && !c.Set.Has(early.Replicas):
+		return outage.UnshownBroker
+	case wasOffline, !c.Set.Has(early.ISR), c.Set.Has(early.Replicas):
+		return unknownNode
+	case !c.Before.Known.Has(early.ISR):
+		return outage.UnshownBroker
+	default:
+		return outage.FindDeparted(&image.Partition{ISR: c.Before.ISR}, &image.Partition{ISR: c.After.ISR})
+	}
 }
 
 // followOlder is like [observer.followTransition] for a partition of an older topic.
 func (o *observer) followOlder(c *early.PartitionChange) {
-	if !o.outages.isWatching() {
+	if !o.outages.IsFollowing() {
 		return
 	}
-	topic := &c.Topic.Topic
 	before := &c.Before
 	after := &c.After
-	from := judgeOlder(before)
-	to := judgeOlder(after)
+	update := outage.PartitionUpdate{
+		At:           o.position(),
+		Topic:        &c.Topic.Topic,
+		ID:           after.ID,
+		ISR:          after.ISR,
+		Availability: judgeOlder(after),
+		Departed:     findOlderDeparted(c),
+		IsSelected:   o.isMatch,
 
-	// Without the previous value, only the broker's own record can show which broker has departed.
-	departed := int32(unknownNode)
-	switch losesLeader := to == offline && from != offline; {
-	case losesLeader && before.Known.Has(early.Leader):
-		departed = before.Leader
-	case losesLeader && !c.Set.Has(early.Replicas):
-		departed = unshownBroker
-	case from == offline, !c.Set.Has(early.ISR), c.Set.Has(early.Replicas):
-	case !before.Known.Has(early.ISR):
-		departed = unshownBroker
-	default:
-		departed = departedBroker(&image.Partition{ISR: before.ISR}, &image.Partition{ISR: after.ISR})
+		// Kafka repeats the leader, even a missing one, only in a record that sets the replicas.
+		BeganEarlier: !before.Known.Has(early.Leader) && c.Set.Has(early.Replicas),
 	}
-	if departed != unknownNode {
-		isDeposed := before.Known.Has(early.Leader) && before.Leader == departed && after.Leader != departed
-		wasLeader := to == offline || isDeposed
-		o.outages.departures.observeRemoval(departed, wasLeader, o.step.Timestamp)
-		o.noteStall(topic.Name, after.ID, to)
+
+	if departed := update.Departed; departed != unknownNode {
+		leader := int32(unknownNode)
+		if before.Known.Has(early.Leader) {
+			leader = before.Leader
+		}
+		wasLeader := update.Availability == outage.Offline || leader == departed && after.Leader != departed
+		o.removals.add(departed, wasLeader, update.At.Time)
+		if o.listsStalls && o.isMatch && (departed == outage.UnshownBroker || isServing(o.state(), o.early, departed)) {
+			o.outages.LeaveISR(&update, departed, leader)
+		}
 	}
 	if !o.judgesAvailability {
 		return
@@ -387,38 +245,32 @@ func (o *observer) followOlder(c *early.PartitionChange) {
 
 	isComplete := after.Known.Has(early.Replicas) && len(after.ISR) >= len(after.Replicas)
 	if c.Set.Has(early.ISR) && !isComplete && o.isMatch {
-		o.outages.noteUnknownMinISR(topic.Name, true)
+		o.unknownMinISRs.add(c.Topic.Name, true)
 	}
-	if from == offline && to != offline {
-		o.reportOnline(topic, &after.Partition)
+	if judgeOlder(before) == outage.Offline && update.Availability != outage.Offline {
+		o.reportOnline(update.Topic, &after.Partition)
 	}
-
-	// Kafka repeats the leader, even a missing one, only in a record that sets the replicas.
-	start := onset{state: to, broker: departed}
-	start.beganEarlier = !before.Known.Has(early.Leader) && c.Set.Has(early.Replicas)
-	o.outages.setPartition(&partitionUpdate{
-		topic: topic, id: after.ID, at: o.position(), onset: start, isSelected: o.isMatch,
-	})
+	o.outages.SetPartition(&update)
 }
 
 // reportAvailability queues the events for a change of the availability. before and after are the same unless
 // the record has changed the partition. [observer.reportLeaderChange] reports that a partition went offline.
 func (o *observer) reportAvailability(
-	topic *image.Topic, before, after *image.Partition, from availability, to *partitionUpdate,
+	before, after *image.Partition, from outage.Availability, to *outage.PartitionUpdate,
 ) {
-	if from == offline {
-		o.reportOnline(topic, after)
+	if from == outage.Offline {
+		o.reportOnline(to.Topic, after)
 	}
 	switch {
-	case to.state == underMinISR && o.wants(UnderMinISR):
-		required := strconv.Itoa(to.minISR)
+	case to.Availability == outage.BelowMinISR && o.wants(UnderMinISR):
+		required := strconv.Itoa(to.MinISR)
 		key := foldKey{kind: UnderMinISR, format: "%s fell below " + minISRKey + "=%s", group: required}
 		o.scratchIDs = appendWithout(o.scratchIDs[:0], after.Replicas, after.ISR)
-		o.fold(topic, after.ID, key, required, o.scratchIDs)
-	case to.state == available && from == underMinISR && o.wants(MinISRRestored):
+		o.fold(to.Topic, after.ID, key, required, o.scratchIDs)
+	case to.Availability == outage.Available && from == outage.BelowMinISR && o.wants(MinISRRestored):
 		key := foldKey{kind: MinISRRestored, format: "%s regained enough in-sync replicas for acks=all%s"}
 		o.scratchIDs = appendWithout(o.scratchIDs[:0], after.ISR, before.ISR)
-		o.fold(topic, after.ID, key, "", o.scratchIDs)
+		o.fold(to.Topic, after.ID, key, "", o.scratchIDs)
 	}
 }
 
@@ -441,7 +293,9 @@ type priorState struct {
 
 // notePriorState must be called before the current record is interpreted or applied.
 func (o *observer) notePriorState() priorState {
-	ofBroker := func(id int32) priorState { return priorState{isAboutBroker: true, broker: o.brokerState(id)} }
+	ofBroker := func(id int32) priorState {
+		return priorState{isAboutBroker: true, broker: brokerStateIn(o.state(), o.early, id)}
+	}
 	switch r := o.step.Record.Record.(type) {
 	case *metadata.RegisterBrokerRecord:
 		return ofBroker(r.BrokerId)
@@ -454,21 +308,11 @@ func (o *observer) notePriorState() priorState {
 	case *metadata.UnfenceBrokerRecord:
 		return ofBroker(r.Id)
 	case *metadata.ConfigRecord:
-		if r.Name == minISRKey && o.judgesAvailability && o.outages.isFollowing {
-			return priorState{lackedMinISR: o.lacksMinISR(r)}
+		if r.Name == minISRKey && o.judgesAvailability && o.outages.IsFollowing() {
+			return priorState{lackedMinISR: o.minISRs.lacksValueBefore(o.state(), r)}
 		}
 	}
 	return priorState{}
-}
-
-// lacksMinISR reports whether the minimum that r replaces is unknown.
-func (o *observer) lacksMinISR(r *metadata.ConfigRecord) bool {
-	topic := ""
-	if r.ResourceType == image.TopicConfig {
-		topic = r.ResourceName
-	}
-	_, isAssumed := o.resolver().MinISR(topic, &image.Partition{Leader: anyBroker})
-	return isAssumed || o.early != nil
 }
 
 // followRecord examines the parts of the state that the current record has changed, except for single partitions.
@@ -478,25 +322,24 @@ func (o *observer) followRecord(prior *priorState) {
 	case *metadata.PartitionRecord, *metadata.NoOpRecord:
 		return
 	case *metadata.PartitionChangeRecord:
-		// The state lacks the partition if it is older, or if its topic is not selected.
-		_, hasPartition := o.state().Topics.ByID(r.TopicId).Partition(r.PartitionId)
-		if !hasPartition && r.MovesLeader(o.step.Version) {
-			o.outages.departures.observeLeaderMove(o.step.Timestamp)
+		// The state lacks the partition if it is older.
+		if o.recent != nil && o.older.Partition != nil && r.MovesLeader(o.step.Version) {
+			o.recent.departures.observeLeaderMove(o.step.Timestamp)
 		}
 		return
 	}
 
-	o.noteConfigChange(record)
+	o.minISRs.observe(record)
 	if o.step.InSnapshot() {
 		return
 	}
 	if prior.isAboutBroker {
 		o.followBroker(&prior.broker)
 	}
-	if r, isDeletion := record.(*metadata.RemoveTopicRecord); isDeletion {
-		o.outages.endTopic(r.TopicId, o.position(), Removed)
+	if r, isDeletion := record.(*metadata.RemoveTopicRecord); isDeletion && o.outages.IsFollowing() {
+		o.outages.EndTopic(r.TopicId, o.position(), outage.Removed)
 	}
-	if o.judgesAvailability && o.outages.isFollowing {
+	if o.judgesAvailability && o.outages.IsFollowing() {
 		o.followMinISR(prior)
 	}
 }
@@ -520,65 +363,12 @@ func (o *observer) followMinISR(prior *priorState) {
 
 	for _, topic := range topics {
 		for p := range topic.Partitions() {
-			o.isMatch = o.opts.MatchesPartition(topic, &p)
-			update := o.examine(topic, &p)
-			if from := o.outages.availabilityOf(topic.ID, p.ID); from.kind() != update.state.kind() {
-				o.reportAvailability(topic, &p, &p, from, &update)
-				update.at = o.position()
-				update.beganEarlier = prior.lackedMinISR
-				o.outages.setPartition(&update)
+			update := o.examine(topic, &p, o.position())
+			if from := o.outages.AvailabilityOf(topic.ID, p.ID); from.Kind() != update.Availability.Kind() {
+				o.reportAvailability(&p, &p, from, &update)
+				update.BeganEarlier = prior.lackedMinISR
+				o.outages.SetPartition(&update)
 			}
 		}
 	}
-}
-
-// followBroker examines the broker that the current record has changed. before is its previous state.
-func (o *observer) followBroker(before *brokerState) {
-	after := o.brokerState(before.ID)
-	at := o.position()
-	tracker := o.outages
-	_, isRegistration := o.step.Record.Record.(*metadata.RegisterBrokerRecord)
-
-	// If the previous state is unknown, the removal of the broker from ISRs proves that it was unfenced.
-	isUnknown := o.early != nil && !before.isKnown
-	wasUnfenced := before.isUnfenced() || isUnknown && tracker.departures.hasRemoved(before.ID, at.time)
-	if isRegistration && !before.isKnown && !wasUnfenced {
-		o.neverUnfenced[after.ID] = true
-	}
-	if !after.isKnown || after.isUnfenced() {
-		delete(o.neverUnfenced, after.ID)
-	}
-
-	cause := causeNotShown
-	switch {
-	case wasUnfenced && o.isDown(&after) && before.InControlledShutdown:
-		cause = ControlledShutdown
-	case wasUnfenced && o.isDown(&after):
-		cause = Fencing
-	case after.InControlledShutdown && !before.InControlledShutdown:
-		tracker.beginShutdown(after.ID, at)
-	}
-	if cause != causeNotShown && tracker.isWatching() {
-		tracker.departures.observeDeparture(&before.Broker, isRegistration, at, tracker.attribute(after.ID, at, cause))
-	} else {
-		tracker.departures.observeReturn(before, &after, isRegistration, at.time)
-	}
-
-	outcome := Recovered
-	if !after.isKnown {
-		outcome = Removed
-	}
-	tracker.setBroker(after.ID, o.isDown(&after), at, cause, outcome)
-	if before.Fenced && !after.Fenced {
-		delete(tracker.triggers, after.ID) // a later departure is unrelated to the outage that has ended
-	}
-
-	if slices.Equal(before.Directories, after.Directories) && before.isKnown == after.isKnown {
-		return
-	}
-	// Kafka changes the directories of a registration only if one has failed.
-	if r, isChange := o.step.Record.Record.(*metadata.BrokerRegistrationChangeRecord); isChange && len(r.LogDirs) > 0 {
-		tracker.attribute(after.ID, at, DirectoryFailure)
-	}
-	o.examineDirectories(at, DirectoryFailure)
 }

@@ -125,7 +125,7 @@ func (o *observer) reportFencing(old, broker *image.Broker) {
 	becameFenced := broker.Fenced && !old.Fenced
 	switch {
 	case becameFenced && old.InControlledShutdown:
-		o.emit(BrokerFenced, nodes, "broker %d was fenced after completing a controlled shutdown", id)
+		o.emit(BrokerFenced, nodes, "broker %d was fenced after it began a controlled shutdown", id)
 	case becameFenced:
 		o.emit(BrokerFenced, nodes, "broker %d was fenced", id)
 	case old.Fenced && !broker.Fenced:

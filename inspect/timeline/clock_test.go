@@ -18,10 +18,10 @@ func TestClockIsMentionedOnlyIfTheTimeGoesBack(t *testing.T) {
 		want      string
 		wantsNote bool
 	}{
-		{name: "real outage", delays: [3]int64{0, hour, hour}, want: "no leader for up to 1h0m1s in total"},
+		{name: "real outage", delays: [3]int64{0, hour, hour}, want: "no leader for up to 1h0m1s in 1 gap"},
 		{name: "fast, then corrected", delays: [3]int64{0, hour, 0}, want: "up to 1h0m1s in", wantsNote: true},
 		{name: "slow new leader", delays: [3]int64{0, -hour, -hour}, want: "epoch 2", wantsNote: true},
-		{name: "set back earlier", delays: [3]int64{-hour, -hour, -hour}, want: "up to 1s in total", wantsNote: true},
+		{name: "set back earlier", delays: [3]int64{-hour, -hour, -hour}, want: "up to 1s in 1 gap", wantsNote: true},
 	}
 	for _, test := range tests {
 		node := newSingleVoter()
@@ -48,7 +48,7 @@ func TestManyElectionsAreNotBlamedOnAClock(t *testing.T) {
 	}
 
 	text := renderText(t, readEvents(t, timeline.DefaultOptions(), node.Log(t)), 0)
-	if !strings.Contains(text, "(8 gaps)") || strings.Contains(text, "clock") {
+	if !strings.Contains(text, "in 8 gaps") || strings.Contains(text, "clock") {
 		t.Errorf("got\n%s\nwant %d gaps, and nothing about a clock", text, elections)
 	}
 }

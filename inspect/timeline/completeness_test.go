@@ -179,7 +179,7 @@ func TestOverviewShowsEndOfFoldedEvent(t *testing.T) {
 	if last.Time == last.LastTime {
 		t.Fatalf("the last event is not folded: %+v", last)
 	}
-	checkContains(t, renderText(t, events, 0), "  "+text.FormatTime(last.LastTime)+"\n")
+	checkContains(t, renderText(t, events, 0), " to "+text.FormatTime(last.LastTime)+", ")
 }
 
 // randomCopy returns consecutive segments of log, and some of the snapshots among them.

@@ -32,6 +32,20 @@ func (e *Event) describe(buffer []byte) []byte {
 	return buffer
 }
 
+// Summarize completes the fields of an event from [Timeline.ChartEvents], except for its description.
+func (e *Event) Summarize() {
+	if len(e.partitions) > 0 {
+		e.summarizePartitions()
+	}
+}
+
+// Description returns the description of an event from [Timeline.ChartEvents]. It uses buffer as
+// temporary storage.
+func (e *Event) Description(buffer *[]byte) string {
+	*buffer = e.describe(*buffer)
+	return e.Text + string(e.line)
+}
+
 // describeCreatedTopics describes a TopicCreated event. An event with several topics follows
 // the separate events of the first topics in a series, so its description says "more".
 func (e *Event) describeCreatedTopics() string {
@@ -128,7 +142,7 @@ func (e *Event) appendDescription(dst []byte) []byte {
 
 	// The subject holds the fixed words around the partitions and the detail.
 	dst = append(dst, e.subject.prefix...)
-	dst = appendPartitions(dst, e.partitions[:e.Count], len(e.Topics))
+	dst = appendPartitions(dst, e.partitions, e.Count, len(e.Topics))
 	dst = append(dst, e.subject.infix...)
 	dst = append(dst, detail...)
 	dst = append(dst, e.subject.suffix...)
@@ -139,13 +153,14 @@ func (e *Event) appendDescription(dst []byte) []byte {
 }
 
 // appendPartitions appends "partition a-0" or "13 partitions in 4 topics (a-0, a-1, a-2, ...)".
-func appendPartitions(dst []byte, partitions []partitionChange, topicCount int) []byte {
-	if len(partitions) == 1 {
+// partitions must have the first maxExamples of the count partitions.
+func appendPartitions(dst []byte, partitions []partitionChange, count, topicCount int) []byte {
+	if count == 1 {
 		dst = append(dst, "partition "...)
 		return partitions[0].appendName(dst)
 	}
 
-	dst = strconv.AppendInt(dst, int64(len(partitions)), 10)
+	dst = strconv.AppendInt(dst, int64(count), 10)
 	dst = append(dst, " partitions"...)
 	if topicCount > 1 {
 		dst = append(dst, " in "...)
@@ -154,13 +169,13 @@ func appendPartitions(dst []byte, partitions []partitionChange, topicCount int) 
 	}
 
 	dst = append(dst, " ("...)
-	for i := range min(len(partitions), maxExamples) {
+	for i := range min(count, maxExamples) {
 		if i > 0 {
 			dst = append(dst, ", "...)
 		}
 		dst = partitions[i].appendName(dst)
 	}
-	if len(partitions) > maxExamples {
+	if count > maxExamples {
 		dst = append(dst, ", ..."...)
 	}
 	return append(dst, ')')
@@ -198,6 +213,24 @@ func summarizeDetails(changes []partitionChange, unit string) string {
 // hasRanges reports whether the JSON form has [Event.Ranges].
 func (e *Event) hasRanges() bool { return len(e.partitions) > 1 }
 
+// RangesOfTopics returns the values of [Event.Ranges] in the order of [Event.Topics], separated by spaces.
+// e must have been described before.
+func (e *Event) RangesOfTopics() string {
+	if !e.hasRanges() {
+		return ""
+	}
+	byTopic := map[string][]partitionChange{}
+	for topic, changes := range e.partitionsByTopic {
+		byTopic[topic] = changes
+	}
+
+	var ranges []byte
+	for _, topic := range e.Topics {
+		ranges = append(appendRanges(ranges, byTopic[topic], partitionID), ' ')
+	}
+	return string(ranges)
+}
+
 // partitionsByTopic yields the changes of each topic, sorted by topic and partition. It reorders
 // e.partitions, so e must have been described before.
 func (e *Event) partitionsByTopic(yield func(topic string, changes []partitionChange) bool) {
@@ -208,35 +241,6 @@ func (e *Event) partitionsByTopic(yield func(topic string, changes []partitionCh
 // comparePartitions orders changes by topic and partition.
 func comparePartitions(a, b partitionChange) int {
 	return cmp.Or(strings.Compare(a.topic, b.topic), cmp.Compare(a.partition, b.partition))
-}
-
-// sortByPartition sorts changes like [comparePartitions]. Kafka writes the changes of a topic together,
-// so it sorts a long list as runs, which saves most comparisons of names.
-func sortByPartition(changes []partitionChange) {
-	const (
-		minChanges   = 64
-		minRunLength = 4 // on average
-	)
-	var runs [][]partitionChange
-	if len(changes) >= minChanges {
-		for _, run := range groupByTopic(changes) {
-			runs = append(runs, run)
-			if len(runs) > len(changes)/minRunLength {
-				runs = nil
-				break
-			}
-		}
-	}
-	if runs == nil {
-		slices.SortFunc(changes, comparePartitions)
-		return
-	}
-
-	slices.SortFunc(runs, func(a, b []partitionChange) int { return strings.Compare(a[0].topic, b[0].topic) })
-	copy(changes, slices.Concat(runs...))
-	for _, topic := range groupByTopic(changes) {
-		slices.SortFunc(topic, func(a, b partitionChange) int { return cmp.Compare(a.partition, b.partition) })
-	}
 }
 
 // groupByTopic yields the changes of each topic in a sorted list. In an unsorted list, a topic can recur.

@@ -1,7 +1,7 @@
 // Package timeline turns the records of a metadata log into the events that an operator
 // cares about: a controller was elected, a broker was fenced, a topic was created.
 //
-//	metalog.Replay ──► observer ──► queue ──► text, JSON Lines, HTML
+//	metalog.Replay ──► observer ──► queue ──► text, JSON Lines, package page
 //	                      │
 //	                image.Builder
 //
@@ -14,16 +14,13 @@
 // the length of the log.
 //
 // Outages follow from the state, not from the events. After a record, the observer examines the part of
-// the state that the record has touched (availability.go), and tells an outageTracker what is unavailable
-// now. The tracker turns the changes into periods, which [Timeline.Outages] returns. Two kinds of outages
-// appear in no state, and are estimated: a gap in the quorum, and the stall before a crashed broker is
-// fenced (departures.go). The options select what is listed, but never change what is known: for an
-// outage that began before the selected range, a bounded replay of earlier records finds the cause (lookback.go).
+// the state that the record has touched (availability.go, broker_outages.go), and tells an [outage.Tracker]
+// what has changed. [Timeline.Outages] returns the resulting periods, and [Timeline.Summary] puts them into
+// words. The options select what is listed: for an outage that began before the selected range, a bounded
+// replay of earlier records finds the cause (lookback.go). The end of the range also ends the reading.
 //
 // [Read] accepts several copies of one cluster's log, typically one from each controller.
 // If the copies have diverged, each branch is a [History] with its own events.
-//
-// [NewPage] can place an [Incident], such as the report of doctor, above the timeline.
 //
 // [ReadRecent] summarizes the last day of a log, for commands that explain a current fault.
 package timeline

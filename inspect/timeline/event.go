@@ -3,12 +3,13 @@ package timeline
 import (
 	"slices"
 
+	"github.com/kraftctl/kraftctl/inspect/outage"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // unknownNode is the ID of a node that cannot be determined.
-const unknownNode = -1
+const unknownNode = outage.NoNode
 
 // An Event is a change in the cluster, derived from one or more metadata records. Its JSON
 // form is stable and is described in docs/json/README.md.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
@@ -98,7 +99,7 @@ func (t *Timeline) findHistories(logs []*metalog.Log) error {
 		return err
 	}
 	t.ClusterID = assessment.ClusterID
-	t.nodeIDs = identifyCopies(allCopies)
+	t.NodeIDs = identifyCopies(allCopies)
 
 	for i, source := range assessment.Histories() {
 		history := History{Copies: []string{}, Trusted: assessment.Conflict == nil}
@@ -204,3 +205,15 @@ func (p *part) annotate(e *Event) {
 
 // copyName returns the name by which events and notes refer to a copy of the log.
 func copyName(log *metalog.Log) string { return log.LogDir().Path }
+
+// identifyCopies returns the node ID of each copy, by name. It omits the copies that their ID does
+// not identify, such as a node's disk and its backup.
+func identifyCopies(all []*copies.Copy) map[string]int32 {
+	nodeIDs := map[string]int32{}
+	for _, group := range sliceutil.GroupBy(all, func(c *copies.Copy) int32 { return c.NodeID }) {
+		if len(group) == 1 && group[0].NodeID >= 0 {
+			nodeIDs[group[0].Name] = group[0].NodeID
+		}
+	}
+	return nodeIDs
+}

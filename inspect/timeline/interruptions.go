@@ -100,7 +100,7 @@ func (f *interruptionFinder) observe(event *Event) {
 func (f *interruptionFinder) observeDeparture(d *departure) {
 	isLikeLastCrash := d.manner == unclearDeparture && d.hasReturned && f.lastDeparture[d.broker] == abruptDeparture
 	if d.manner == abruptDeparture || isLikeLastCrash {
-		f.add(&Interruption{Time: image.Timestamp(d.at.time), Kind: BrokerFenced, Node: d.broker})
+		f.add(&Interruption{Time: image.Timestamp(d.time), Kind: BrokerFenced, Node: d.broker})
 	}
 	if d.manner != unclearDeparture && !d.hasReturned {
 		f.lastDeparture[d.broker] = d.manner

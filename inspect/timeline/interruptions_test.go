@@ -16,7 +16,7 @@ import (
 func interruptionsOf(t *testing.T, events []string) []string {
 	t.Helper()
 	finder := newInterruptionFinder()
-	departures := newDepartureFinder(defaultSessionTimeout, finder.observeDeparture)
+	departures := newDepartureFinder(finder.observeDeparture)
 	var now int64
 	for _, description := range events {
 		kind, rest, _ := strings.Cut(description, " ")
@@ -39,14 +39,13 @@ func interruptionsOf(t *testing.T, events []string) []string {
 		isRegistration := event.Kind == BrokerRegistered
 		switch {
 		case event.Kind == BrokerFenced, detail == "abrupt":
-			departures.observeRemoval(broker.ID, detail == "abrupt", now)
-			departures.observeDeparture(&broker, isRegistration, position{time: now}, nil)
+			removals := removalRun{broker: broker.ID, time: now, wasLeader: detail == "abrupt"}
+			departures.observeDeparture(&broker, isRegistration, removals, now)
 		case isRegistration, event.Kind == BrokerUnfenced:
 			broker.Fenced = isRegistration
-			departures.observeReturn(new(brokerState), &brokerState{Broker: broker, isKnown: true}, isRegistration, now)
+			departures.observeReturn(&brokerState{Broker: broker, isKnown: true}, isRegistration, now)
 		}
 	}
-	departures.settleAll()
 
 	var found []string
 	for _, interruption := range finder.since(0) {

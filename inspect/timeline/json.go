@@ -7,10 +7,8 @@ import (
 	"strconv"
 
 	"github.com/kraftctl/kraftctl/internal/encode"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // WriteJSONLines writes each event as a JSON object on its own line.
@@ -140,63 +138,4 @@ func appendChangeJSON(dst []byte, g changeGroup) []byte {
 	dst = encode.AppendString(append(dst, `,"change":`...), string(g.change.Operation))
 	dst = append(append(dst, `,"fields":`...), g.change.fieldsJSON()...)
 	return append(dst, '}')
-}
-
-// outageJSON is the JSON form of an [Outage].
-type outageJSON struct {
-	Kind         Kind            `json:"kind"`
-	StartTime    image.Timestamp `json:"startTime,omitzero"`
-	EndTime      image.Timestamp `json:"endTime,omitzero"` // only if a record has ended the outage
-	DurationMs   int64           `json:"durationMs"`
-	BeganEarlier bool            `json:"beganEarlier"`
-	IsEstimated  bool            `json:"estimated,omitempty"`
-	Outcome      Outcome         `json:"outcome"`
-	Cause        Cause           `json:"cause,omitempty"`
-	FirstOffset  int64           `json:"firstOffset"`
-	EndOffset    int64           `json:"endOffset"`
-	Text         string          `json:"text"`
-
-	Broker     *int32           `json:"nodeId,omitempty"`
-	Directory  metadata.UUID    `json:"directoryId,omitzero"`
-	MinISR     int              `json:"minIsr,omitempty"`
-	Topics     []string         `json:"topics,omitempty"`
-	Partitions []TopicPartition `json:"partitions,omitempty"`
-}
-
-// WriteOutageLines writes each outage as a JSON object on its own line.
-func WriteOutageLines(w io.Writer, outages []*Outage) error {
-	return encode.Lines(w, func(add func(any)) {
-		for _, o := range outages {
-			add(o.jsonForm())
-		}
-	})
-}
-
-func (o *Outage) jsonForm() *outageJSON {
-	o.sortPartitions()
-	form := &outageJSON{
-		Kind:         o.Kind,
-		StartTime:    image.Timestamp(o.Start),
-		DurationMs:   o.Duration().Milliseconds(),
-		BeganEarlier: o.BeganEarlier(),
-		IsEstimated:  o.IsEstimated(),
-		Outcome:      o.Outcome,
-		Cause:        o.Cause(),
-		FirstOffset:  o.Offset,
-		EndOffset:    o.EndOffset,
-		Text:         o.describe(),
-		Directory:    o.Directory,
-		MinISR:       o.MinISR,
-		Topics:       o.topics(),
-		Partitions: sliceutil.Map(o.partitions, func(p partitionChange) TopicPartition {
-			return TopicPartition{Topic: p.topic, Partition: p.partition}
-		}),
-	}
-	if o.HasEnd() {
-		form.EndTime = image.Timestamp(o.End)
-	}
-	if o.Broker != unknownNode {
-		form.Broker = &o.Broker
-	}
-	return form
 }

@@ -103,8 +103,20 @@ var controllerKinds = []Kind{
 	VoterAdded, VoterRemoved, VoterUpdated, TwoLeaders,
 }
 
-// concernsBrokers reports whether the events of kind k affect their nodes in the role of brokers.
-func (k Kind) concernsBrokers() bool {
+// Level returns the default level of the events of kind k.
+func (k Kind) Level() Level { return levels[k] }
+
+// ShowsUnreliableLog reports whether an event of kind k shows that others may be missing or contradictory,
+// which concerns every selection.
+func (k Kind) ShowsUnreliableLog() bool {
+	return k == Damage || k == HistoryDiverged || k == TwoLeaders
+}
+
+// ConcernsControllers reports whether the nodes of the events of kind k are controllers.
+func (k Kind) ConcernsControllers() bool { return slices.Contains(controllerKinds, k) }
+
+// ConcernsBrokers reports whether the events of kind k affect their nodes in the role of brokers.
+func (k Kind) ConcernsBrokers() bool {
 	// Nodes of both roles take snapshots.
-	return k != SnapshotTaken && !slices.Contains(controllerKinds, k)
+	return k != SnapshotTaken && !k.ConcernsControllers()
 }

@@ -19,7 +19,7 @@ import (
 func causesAt(outages []listedOutage, offset int64) map[fault]string {
 	causes := map[fault]string{}
 	for _, o := range outages {
-		if o.FirstOffset <= offset && offset < o.EndOffset && len(o.Partitions) > 0 {
+		if !o.Estimated && o.FirstOffset <= offset && offset < o.EndOffset && len(o.Partitions) > 0 {
 			for _, f := range o.faults() {
 				causes[f] = fmt.Sprintf("%q of broker %d", o.Cause, o.NodeID)
 			}
@@ -66,7 +66,7 @@ func TestRangeKeepsTheFault(t *testing.T) {
 	opts.To = 120
 	opts.Topic = selector.NewTopic("t-rf1")
 	text := strings.Join(strings.Fields(renderText(t, readEvents(t, opts, quorumLog(t)), 1)), " ")
-	checkContains(t, text, "UNAVAILABLE # before 2026-", "broker 12 stopped responding t-rf1",
+	checkContains(t, text, "WHAT THE LOG SHOWS # before 2026-", "t-rf1 broker 12 was fenced",
 		"partition t-rf1-0 was offline (fencing of broker 12)")
 }
 
@@ -143,7 +143,5 @@ func TestFaultOfAnAbsentReplicaPrecedesTheRange(t *testing.T) {
 	opts.From = end.Offset
 	opts.Topic = selector.NewTopic("ledger")
 	opts.Static.Defaults = map[string]string{"min.insync.replicas": "2"}
-	if text := renderText(t, readEvents(t, opts, node.Log(t)), 1); strings.Contains(text, "not recorded") {
-		t.Errorf("got\n%s\nwant a fault for each outage", text)
-	}
+	checkContains(t, renderText(t, readEvents(t, opts, node.Log(t)), 1), " in 1 incident;", " broker 2 was fenced\n")
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/early"
+	"github.com/kraftctl/kraftctl/inspect/outage"
 	"github.com/kraftctl/kraftctl/inspect/selector"
-	"github.com/kraftctl/kraftctl/inspect/topicconfig"
 	"github.com/kraftctl/kraftctl/inspect/tree"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -48,12 +48,13 @@ type observer struct {
 	// deletedNames has the names of the deleted topics that have not been created again.
 	deletedNames map[string]bool
 
-	outages            *outageTracker
-	configs            *topicconfig.Resolver // nil after a record that can change a config; see [observer.resolver]
-	hasTopicMinISR     bool                  // a record has set the minimum of a topic
-	uncapped           []int32               // see [image.Image.UncappedBrokers]
-	neverUnfenced      map[int32]bool        // the brokers whose first registration is still fenced
-	judgesAvailability bool                  // caches [Options.judgesAvailability]
+	outages            *outage.Tracker
+	minISRs            minISRJudge
+	unknownMinISRs     *unknownMinISRs
+	removals           removalRun     // the latest
+	uncapped           []int32        // see [image.Image.UncappedBrokers]
+	neverUnfenced      map[int32]bool // the brokers whose first registration is still fenced
+	judgesAvailability bool           // caches [Options.judgesAvailability]
 	listsStalls        bool
 
 	// damagedAfter is the offset of the last record before the latest damage. The next record may not be adjacent.
@@ -126,6 +127,10 @@ func (o *observer) advance(step *metalog.Step, isSelected bool) {
 
 // observeTransition is like observe, for a record that the builder has applied without decoding it.
 func (o *observer) observeTransition(t *image.Transition, isSelected bool) {
+	if !t.Record.InSnapshot() {
+		o.outages.Advance(&t.Record)
+	}
+
 	// If a topic is selected, nearly all records have no effect, and no event is waiting.
 	if t.Topic == nil && len(o.waiting) == 0 && isSelected && o.continuesTerm(&t.Record) {
 		o.extendTerm(&t.Record)
@@ -151,8 +156,9 @@ func (o *observer) catchUp() { o.builder.Image() }
 // observe applies a record and, if isSelected is true, queues its events.
 func (o *observer) observe(step *metalog.Step, isSelected bool) {
 	// A quiet cluster writes a NoOpRecord twice a second. It must not force the builder to apply
-	// its pending changes, which is faster in groups.
-	if _, isNoOp := step.Record.Record.(*metadata.NoOpRecord); isNoOp && isSelected && o.continuesTerm(step.Record) {
+	// its pending changes, which is faster in groups. The tracker must see those first, and catches up later.
+	_, isNoOp := step.Record.Record.(*metadata.NoOpRecord)
+	if isNoOp && isSelected && o.continuesTerm(step.Record) && o.outages.HasActiveController(step.Epoch) {
 		o.builder.Step(step)
 		o.extendTerm(step.Record)
 		return
@@ -161,7 +167,10 @@ func (o *observer) observe(step *metalog.Step, isSelected bool) {
 	o.advance(step, isSelected)
 	o.isMatch = o.matchesRecord()
 	last := o.state().Provenance
-	lastLeader := o.state().Leader
+	if !step.InSnapshot() {
+		o.outages.CatchUp(last)
+		o.outages.Advance(step.Record)
+	}
 	prior := o.notePriorState()
 	if o.early != nil {
 		o.interpretEarly()
@@ -173,26 +182,29 @@ func (o *observer) observe(step *metalog.Step, isSelected bool) {
 	}
 	o.addChanges(entries)
 	o.followRecord(&prior)
-	o.followQuorum(last, lastLeader)
+	o.followQuorum(last)
 	o.trackTerm()
 }
 
-// followQuorum reports a gap if the current record begins a term. last is the previous record,
-// and lastLeader the latest leader that the state had until then.
-func (o *observer) followQuorum(last image.Provenance, lastLeader image.Leader) {
+// followQuorum reports a gap if the current record begins a term. last is the previous record.
+func (o *observer) followQuorum(last image.Provenance) {
+	if o.outages.IsFollowing() && !o.step.InSnapshot() && last.Offset != o.damagedAfter {
+		addGap(o.outages, last, o.step.Record)
+	}
+}
+
+// addGap reports a gap in the quorum if next, the record after last, begins a term.
+func addGap(tracker *outage.Tracker, last image.Provenance, next *metalog.Record) {
 	// Epoch 0 has only the snapshot that formatting wrote.
-	isElection := last.Epoch > 0 && last.Epoch < o.step.Epoch && !o.step.InSnapshot()
-	if !isElection || last.Offset == o.damagedAfter {
+	if last.Epoch <= 0 || next.Epoch <= last.Epoch {
 		return
 	}
-	leader := o.state().Leader
-	if leader.Epoch != o.step.Epoch {
-		leader.ID = unknownNode
+	election := outage.Election{Epoch: next.Epoch, Leader: unknownNode}
+	if message, isElection := next.Control.(*metadata.LeaderChangeMessage); isElection {
+		election.Leader = message.LeaderId
 	}
-	if lastLeader.Epoch != last.Epoch {
-		lastLeader.ID = unknownNode
-	}
-	o.outages.addElection(last, o.step.Record, lastLeader.ID, leader.ID)
+	tracker.AddGap(outage.Position{Offset: last.Offset, Time: last.Timestamp},
+		outage.Position{Offset: next.Offset, Time: next.Timestamp}, election)
 }
 
 // observeRecord applies the current record to a state that has the entry which it changes, and

@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/kraftctl/kraftctl/inspect/outage"
 	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -25,7 +27,7 @@ func newLedger(partitions int32) *lab.Node {
 	return newSingleVoter().Append(epoch1, records...)
 }
 
-func changeLedger(partition, leader int32, isr ...int32) metadata.Record {
+func changeLedger(partition, leader int32, isr ...int32) *metadata.PartitionChangeRecord {
 	r := metadata.NewPartitionChangeRecord()
 	r.TopicId = ledgerID
 	r.PartitionId = partition
@@ -49,10 +51,9 @@ func TestOutagesOfRealCluster(t *testing.T) {
 	opts.Kinds = []timeline.Kind{timeline.PartitionOffline}
 	checkContains(t, renderText(t, readEvents(t, opts, quorumLog(t)), 1), `
 # 3 outages, longest first
-#   START                            END                       DURATION        OUTAGE
-#   before 2026-11-21T06:20:22.235Z  2026-11-21T06:20:40.856Z  at least 18.6s  partition t-rf1-0 was offline`,
-		"not ended                 at least 4.5s   partition t-rf1-0 was offline (controlled shutdown of broker 12)\n",
-		"A crash appears in the log only when the broker is fenced")
+#   START                     END                       DURATION  OUTAGE
+#   2026-11-21T06:20:22.235Z  2026-11-21T06:20:40.856Z  18.6s     partition t-rf1-0 was offline`,
+		"not ended                 4.5s      partition t-rf1-0 was offline (controlled shutdown of broker 12)\n")
 
 	opts = timeline.DefaultOptions()
 	opts.Broker = selector.NewBroker(11)
@@ -75,14 +76,40 @@ func TestPartitionsShareAnOutageOnlyWithTheSameStartAndEnd(t *testing.T) {
 		"partition ledger-3 was offline")
 }
 
-func TestTopicCountIsLowerBoundWithoutMinISR(t *testing.T) {
+func TestPartitionsShareAnOutageAfterABlackout(t *testing.T) {
+	const partitions = 6
+	node := newLedger(partitions)
+	for _, id := range []int32{1, 2, 3} {
+		registerBroker(node, epoch1, id, 1)
+		node.Append(epoch1, &metadata.UnfenceBrokerRecord{Id: id}).Append(epoch1, &metadata.FenceBrokerRecord{Id: id})
+	}
+
+	// The absent replica alternates between the partitions.
+	var offline, elected, complete []metadata.Record
+	for id := range int32(partitions) {
+		r := changeLedger(id, image.NoLeader, 1)
+		r.Replicas = []int32{1, 2 + id%2}
+		offline = append(offline, r)
+		elected = append(elected, changeLedger(id, 1, 1))
+		complete = append(complete, changeLedger(id, 1, r.Replicas...))
+	}
+	node.Append(epoch1, offline...).Append(epoch1, elected...).Append(epoch1, complete...)
+
+	opts := timeline.DefaultOptions()
+	opts.Static.Defaults = map[string]string{"min.insync.replicas": "2"}
+	opts.Kinds = []timeline.Kind{timeline.UnderMinISR}
+	checkOutageTexts(t, readOutages(t, opts, node.Log(t)),
+		"6 partitions (ledger-0, ledger-1, ledger-2, ...) were below min.insync.replicas=2")
+}
+
+func TestHeadlineIsNoBoundWithoutMinISR(t *testing.T) {
 	node := newLedger(2).Append(epoch1, changeLedger(0, image.NoLeader))
 	text := renderText(t, readEvents(t, timeline.DefaultOptions(), node.Log(t)), 0)
-	checkContains(t, text, "# 1 topic had partitions")
+	checkContains(t, text, "up to 0s in 1 incident; ")
 
 	node.Append(epoch1, changeLedger(1, 1, 1))
 	text = renderText(t, readEvents(t, timeline.DefaultOptions(), node.Log(t)), 0)
-	checkContains(t, text, "# At least 1 topic had partitions", "for at least 1s in total")
+	checkContains(t, text, "up to 1s in 1 incident, plus any time below an unknown min.insync.replicas; ")
 }
 
 func TestUnknownMinISRIsNotAssumed(t *testing.T) {
@@ -96,7 +123,6 @@ func TestUnknownMinISRIsNotAssumed(t *testing.T) {
 	events := readEvents(t, timeline.DefaultOptions(), node.Log(t))
 	checkCount(t, events, timeline.UnderMinISR, 0)
 	checkContains(t, renderText(t, events, 0), note)
-	checkContains(t, renderPage(t, events), note)
 
 	// The brokers' files may have had the same value.
 	node.Append(epoch1, &metadata.ConfigRecord{
@@ -115,7 +141,7 @@ func TestOutageDoesNotSpanUnreadableRecords(t *testing.T) {
 
 	for range 2 { // the damage is first at the end, and then in the middle of the log
 		outages := readOutages(t, timeline.DefaultOptions(), node.Log(t))
-		if len(outages) != 1 || outages[0].Outcome != timeline.EndUnknown || outages[0].DurationMs != 1000 {
+		if len(outages) != 1 || outages[0].Outcome != outage.EndUnknown || outages[0].DurationMs != 1000 {
 			t.Errorf("got %+v, want one outage of at least 1s whose end is unknown", outages)
 		}
 		node.Append(epoch1, &metadata.NoOpRecord{}).Append(epoch1, changeLedger(0, 2))
@@ -156,7 +182,7 @@ func TestOutageInARangeWithoutEvents(t *testing.T) {
 	opts.From = 6
 	opts.To = 9
 	checkContains(t, renderText(t, readEvents(t, opts, node.Log(t)), 1), "#   before 2026-", "  after 2026-",
-		"at least 4s  partition ledger-0 was offline\n")
+		" 4s        partition ledger-0 was offline\n")
 
 	opts.To = 1000
 	checkContains(t, renderText(t, readEvents(t, opts, node.Log(t)), 1), "  not ended  ")
@@ -172,7 +198,8 @@ func TestOnlyTheLongestOutagesAreKept(t *testing.T) {
 	}
 
 	events := readEvents(t, timeline.DefaultOptions(), node.Log(t))
-	outages, omitted := events.Outages()
+	outages := events.Outages().Outages(count)
+	omitted := events.Outages().OutageCount - len(outages)
 	if len(outages) != kept || omitted != count-kept {
 		t.Fatalf("got %d outages and %d omitted ones, want %d and %d", len(outages), omitted, kept, count-kept)
 	}
@@ -181,7 +208,15 @@ func TestOnlyTheLongestOutagesAreKept(t *testing.T) {
 			t.Fatalf("outage %d lasted %d ms, want %d", i, got, want)
 		}
 	}
-	checkContains(t, renderText(t, events, 1), "# 25000 outages; the longest of each kind (24990 omitted)\n")
+	checkContains(t, renderVerboseText(t, events, 1), "# 25000 outages; the longest of each kind (24990 omitted)\n")
+
+	// The totals include the outages that are not kept.
+	want := (count*1000 + count*(count-1)/2) * time.Millisecond
+	report := events.Outages()
+	if report.IncidentCount != count || report.UpTo != want || report.Topics[0].UpTo != want {
+		t.Errorf("got %d incidents of %v and the topics %+v, want %d of %v",
+			report.IncidentCount, report.UpTo, report.Topics, count, want)
+	}
 }
 
 func TestOverviewCountsItemsRegardlessOfFolding(t *testing.T) {
@@ -191,8 +226,11 @@ func TestOverviewCountsItemsRegardlessOfFolding(t *testing.T) {
 	}
 
 	for _, opts := range []timeline.Options{timeline.DefaultOptions(), {Range: metalog.Whole()}} {
-		text := strings.Join(strings.Fields(renderText(t, readEvents(t, opts, node.Log(t)), 1)), " ")
-		checkContains(t, text, "# topic-created 31 ", "# isr-shrunk 3 ")
+		// There are 31 topics, 3 changes of an ISR, and the election.
+		text := renderText(t, readEvents(t, opts, node.Log(t)), 1)
+		if !strings.Contains(text, ", with 35 changes\n") && !strings.Contains(text, "# 35 events from") {
+			t.Errorf("got\n%s\nwant 35 changes", text)
+		}
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kraftctl/kraftctl/inspect/outage"
 	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/inspect/topicconfig"
@@ -33,8 +34,8 @@ type listedOutage struct {
 	StartTime, EndTime      image.Timestamp
 	DurationMs              int64
 	BeganEarlier, Estimated bool
-	Outcome                 timeline.Outcome
-	Cause                   timeline.Cause
+	Outcome                 outage.Outcome
+	Cause                   outage.Cause
 	FirstOffset, EndOffset  int64
 	NodeID                  int32
 	DirectoryID             string
@@ -54,17 +55,17 @@ func readOutages(t *testing.T, opts timeline.Options, logs ...*metalog.Log) []li
 	}
 
 	var lines bytes.Buffer
-	outages, _ := source.Outages()
+	outages := source.Outages().Outages(outage.MaxListed)
 	if err := timeline.WriteOutageLines(&lines, outages); err != nil {
 		t.Fatal(err)
 	}
 	var listed []listedOutage
 	for line := range bytes.Lines(lines.Bytes()) {
-		var outage listedOutage
-		if err := json.Unmarshal(line, &outage); err != nil {
+		var o listedOutage
+		if err := json.Unmarshal(line, &o); err != nil {
 			t.Fatal(err)
 		}
-		listed = append(listed, outage)
+		listed = append(listed, o)
 	}
 	return listed
 }
@@ -137,7 +138,7 @@ func partitionFaults(state *image.Image) map[fault]bool {
 func faultsAt(outages []listedOutage, offset int64) map[fault]bool {
 	faults := map[fault]bool{}
 	for _, o := range outages {
-		if o.FirstOffset <= offset && offset < o.EndOffset {
+		if !o.Estimated && o.FirstOffset <= offset && offset < o.EndOffset {
 			for _, f := range o.faults() {
 				faults[f] = true
 			}
@@ -182,7 +183,7 @@ func (truth truth) checkBounds(t *testing.T, outages []listedOutage, from int64)
 		if o.EndTime > 0 && o.DurationMs != int64(o.EndTime-o.StartTime) {
 			t.Errorf("%+v has the wrong duration", o)
 		}
-		if o.Outcome == timeline.NotEnded && o.EndOffset != int64(len(truth.faults)) {
+		if o.Outcome == outage.NotEnded && o.EndOffset != int64(len(truth.faults)) {
 			t.Errorf("%+v has not ended, but the log continues", o)
 		}
 		if i > 0 && o.DurationMs > outages[i-1].DurationMs {
@@ -324,14 +325,18 @@ func (c *chaoticCluster) changeTopic(name string) {
 func chaoticNode(records []metadata.Record, first int64) *lab.Node {
 	node := lab.NewNode(1).StartAt(first)
 	for _, r := range records[first:] {
-		switch r.(type) {
-		case *metadata.RegisterBrokerRecord, *metadata.BrokerRegistrationChangeRecord:
-			node.AppendVersion(epoch1, 3, r)
-		default:
-			node.Append(epoch1, r)
-		}
+		appendChaotic(node, r)
 	}
 	return node
+}
+
+func appendChaotic(node *lab.Node, r metadata.Record) {
+	switch r.(type) {
+	case *metadata.RegisterBrokerRecord, *metadata.BrokerRegistrationChangeRecord:
+		node.AppendVersion(epoch1, 3, r)
+	default:
+		node.Append(epoch1, r)
+	}
 }
 
 // snapshotRecords returns the records that recreate the state of log before the offset end.

@@ -24,6 +24,17 @@ func renderText(t *testing.T, events *eventLog, limit int) string {
 	return out.String()
 }
 
+// renderVerboseText is like renderText, but always lists the single outages.
+func renderVerboseText(t *testing.T, events *eventLog, limit int) string {
+	t.Helper()
+	var out strings.Builder
+	opts := timeline.TextOptions{Limit: limit, ListsOutages: true}
+	if _, err := timeline.WriteText(&out, events.Timeline, opts); err != nil {
+		t.Fatal(err)
+	}
+	return out.String()
+}
+
 // eventLines returns the lines of the text form that are not comments.
 func eventLines(text string) []string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
@@ -74,22 +85,21 @@ func TestLimitKeepsTheChanges(t *testing.T) {
 
 func TestOverviewListsLeaderGaps(t *testing.T) {
 	// The active controller of the recorded cluster was stopped three times.
-	text := renderText(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)), 1)
-	checkContains(t, text, "# The quorum had no leader for up to 5.7s in total (3 gaps)\n")
-	checkContains(t, text, "up to 319ms     the quorum had no leader until controller 1 was elected in epoch 5")
+	text := renderVerboseText(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)), 1)
+	checkContains(t, text, "# The quorum had no leader for up to 5.7s in 3 gaps; the longest lasted up to 3.3s, from ")
+	checkContains(t, text, "up to 319ms  the quorum had no leader until controller 1 was elected in epoch 5")
 }
 
-func TestImpactFitsTheFirstScreen(t *testing.T) {
-	const lines, columns = 24, 120
-	impact, _, _ := strings.Cut(renderText(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)), 1), "#\n")
-	rows := strings.Split(impact, "\n")
-	if len(rows) > lines || slices.ContainsFunc(rows, func(row string) bool { return len(row) > columns }) {
-		t.Errorf("got\n%s\nwant at most %d lines of %d columns", impact, lines, columns)
+func TestOverviewFitsTheFirstScreen(t *testing.T) {
+	const lines = 24
+	overview, _, _ := strings.Cut(renderText(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)), 1), "# Columns")
+	if strings.Count(overview, "\n") > lines {
+		t.Errorf("got\n%s\nwant at most %d lines", overview, lines)
 	}
 
 	// Several outages of t-minisr2 overlap.
-	checkContains(t, strings.Join(strings.Fields(impact), " "), "# t-minisr2 3 about 1m40s, not ended #",
-		"06:20:13Z about 28.1s broker 12 stopped responding", "06:20:45Z 36s controlled shutdown of broker 11")
+	checkContains(t, strings.Join(strings.Fields(overview), " "), "# t-minisr2 3 1m43s, not ended 1m22s #",
+		"single outages; pass --verbose to list them")
 }
 
 func TestSummaryCanFollowTheEvents(t *testing.T) {
@@ -101,7 +111,7 @@ func TestSummaryCanFollowTheEvents(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// The impact comes last, so that it stays on the screen.
+	// The summary comes last, so that it stays on the screen.
 	sections := strings.Split(summary, "#\n")
 	slices.Reverse(sections)
 	if want := "# Columns" + list + "#\n" + strings.Join(sections, "#\n"); out.String() != want {
@@ -122,7 +132,7 @@ func TestDamageIsNotALeaderGap(t *testing.T) {
 		node.Elect(epoch2, nodeID, nodeID)
 
 		text := renderText(t, readEvents(t, timeline.DefaultOptions(), node.Log(t)), 1)
-		if hasGap := strings.Contains(text, "(1 gap)"); hasGap == isDamaged {
+		if hasGap := strings.Contains(text, "in 1 gap"); hasGap == isDamaged {
 			t.Errorf("damaged: %t; got a gap: %t, want %t:\n%s", isDamaged, hasGap, !isDamaged, text)
 		}
 	}

@@ -206,6 +206,7 @@ func (o *observer) reportLeaderChange(topic *image.Topic, before, after *image.P
 		}
 
 	case isUncleanElection(before, after):
+		o.outages.AddUncleanElection(o.position())
 		key := foldKey{kind: LeaderUnclean, format: uncleanFormat(before, after), previousLeader: previousLeader}
 		o.fold(topic, after.ID, key, o.describeNewLeader(topic, after), nodes)
 		if o.recent != nil {

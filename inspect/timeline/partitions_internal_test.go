@@ -1,9 +1,6 @@
 package timeline
 
 import (
-	"fmt"
-	"math/rand/v2"
-	"slices"
 	"testing"
 
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -50,24 +47,6 @@ func TestFlappingPartitionCountsOnce(t *testing.T) {
 		e := &Event{subject: &subject{infix: " moved "}, partitions: test.changes}
 		if got := string(e.describe(nil)); got != test.want {
 			t.Errorf("the description of %v is %q, want %q", test.changes, got, test.want)
-		}
-	}
-}
-
-func TestSortByPartition(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 0))
-	for _, runLength := range []int{1, 3, 4, 50} {
-		var got []partitionChange
-		for range 100 {
-			topic := fmt.Sprint("t", random.IntN(30))
-			for range runLength {
-				got = append(got, partitionChange{topic: topic, partition: random.Int32N(100)})
-			}
-		}
-		want := slices.SortedFunc(slices.Values(got), comparePartitions)
-		sortByPartition(got)
-		if !slices.Equal(got, want) {
-			t.Errorf("runs of %d: got %v, want %v", runLength, got, want)
 		}
 	}
 }

@@ -6,27 +6,21 @@ package timeline
 
 import (
 	"errors"
-	"slices"
 
 	"github.com/kraftctl/kraftctl/inspect/early"
 	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
-	"github.com/kraftctl/kraftctl/kraft/release"
 )
-
-// unreliableLogKinds are the kinds that show that events may be missing or contradictory, which
-// concerns every selection.
-var unreliableLogKinds = []Kind{Damage, HistoryDiverged, TwoLeaders}
 
 // wantsExtra reports whether o selects an event that is not derived from a record.
 func (o *Options) wantsExtra(e *Event) bool {
-	return o.wants(e.Kind) && (o.IsAll() || slices.Contains(unreliableLogKinds, e.Kind))
+	return o.wants(e.Kind) && (o.IsAll() || e.Kind.ShowsUnreliableLog())
 }
 
 // newTopicFilter returns a filter for one replay, or nil if the partitions of all topics are needed.
-func (t *Timeline) newTopicFilter(o *observer) *metadata.TopicFilter {
+func (t *Timeline) newTopicFilter() *metadata.TopicFilter {
 	excludesTopics := t.opts.Topic != nil || t.opts.User != ""
 
 	// The health chart counts the partitions of all topics.
@@ -36,10 +30,7 @@ func (t *Timeline) newTopicFilter(o *observer) *metadata.TopicFilter {
 	return &metadata.TopicFilter{Selects: func(topic *metadata.TopicRecord) bool {
 		isAllowed := t.opts.AllowsTopic(topic.Name, topic.TopicId)
 		t.HasTopic = t.HasTopic || isAllowed
-
-		// Older records do not show by themselves that a crashed broker was a leader; see [metadata.MovesLeader].
-		level := o.state().Features[image.MetadataVersionFeature]
-		return isAllowed || o.listsStalls && level > 0 && level < release.LevelDirectories
+		return isAllowed
 	}}
 }
 

@@ -110,7 +110,7 @@ func TestEventsOfRealCluster(t *testing.T) {
 		"94 partition-offline partition t-rf1-0 went offline (no leader; previous leader: broker 12)\n",
 		"399 leader-unclean UNCLEAN election: the leader of partition t-unclean-0 changed from none to broker 12",
 		"182 broker-shutdown broker 11 began a controlled shutdown\n",
-		"201 broker-fenced broker 11 was fenced after completing a controlled shutdown\n",
+		"201 broker-fenced broker 11 was fenced after it began a controlled shutdown\n",
 		"336 broker-fenced broker 12 was fenced\n",
 		"489 broker-unregistered broker 12 was unregistered\n",
 	)

@@ -126,7 +126,7 @@ func (o *observer) reportTopicDeletion(r *metadata.RemoveTopicRecord) {
 	if topic == nil {
 		return
 	}
-	o.outages.releaseTopic(topic, o.position())
+	o.outages.DeleteReplicas(topic, o.position())
 	if o.tracksHealth {
 		for p := range topic.Partitions() {
 			o.health.remove(&p)

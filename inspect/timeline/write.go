@@ -39,8 +39,10 @@ const resetColor = "\x1b[0m"
 // TextOptions configure [WriteText].
 type TextOptions struct {
 	// Limit is the number of events to write, counted from the end. 0 means all, and also
-	// lists the outages that the overview omits otherwise.
+	// lists the topics, incidents and outages that the overview omits otherwise.
 	Limit int
+	// ListsOutages lists the single outages even if there are more than ten.
+	ListsOutages bool
 	// EndsWithSummary writes the overview after the events, where it stays visible on a terminal.
 	EndsWithSummary bool
 	// Colored highlights events by level.
@@ -56,7 +58,7 @@ type TextOptions struct {
 // Without a limit, the log is read twice, so that the events do not have to be stored until
 // the overview is complete.
 func WriteText(w io.Writer, t *Timeline, opts TextOptions) (omitted int, err error) {
-	counts := overview{byKind: map[Kind]*kindTotal{}}
+	var counts overview
 	latest := latestEvents{ring[Event]{limit: opts.Limit}}
 	for e, err := range t.undescribedEvents() {
 		if err != nil {
@@ -69,7 +71,7 @@ func WriteText(w io.Writer, t *Timeline, opts TextOptions) (omitted int, err err
 	}
 
 	out := bufio.NewWriterSize(w, outputBufferSize)
-	for _, note := range t.allNotes() {
+	for _, note := range t.AllNotes() {
 		fmt.Fprintf(out, "# %s\n", text.Escape(note))
 	}
 	summary := counts.format(t, opts)

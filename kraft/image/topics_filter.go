@@ -42,14 +42,31 @@ func (t *Topics) WithReplicaOn(matches func(broker int32) bool) iter.Seq2[*Topic
 		if t.Len() == 0 {
 			return // the zero value has no lists
 		}
-
-		// Many partitions share a list of replicas, so each list is examined only once.
-		hasMatch := make([]bool, len(t.lists.ids.lists)+1)
-		for number := range hasMatch {
-			hasMatch[number] = slices.ContainsFunc(t.lists.ids.list(uint32(number)), matches)
-		}
+		hasMatch := t.markLists(matches)
 		t.filter(func(p *partition) bool { return hasMatch[p.replicas] })(yield)
 	}
+}
+
+// WithInSync is like [Topics.All], but yields only the partitions that have one of the given brokers
+// in their ISR.
+func (t *Topics) WithInSync(brokers ...int32) iter.Seq2[*Topic, Partition] {
+	return func(yield func(*Topic, Partition) bool) {
+		if t.Len() == 0 {
+			return // the zero value has no lists
+		}
+		hasMatch := t.markLists(func(id int32) bool { return slices.Contains(brokers, id) })
+		t.filter(func(p *partition) bool { return hasMatch[p.isr] })(yield)
+	}
+}
+
+// markLists tells for each stored list of brokers, by its number, whether one of them satisfies matches.
+// Many partitions share a list, so each is examined only once.
+func (t *Topics) markLists(matches func(broker int32) bool) []bool {
+	hasMatch := make([]bool, len(t.lists.ids.lists)+1)
+	for number := range hasMatch {
+		hasMatch[number] = slices.ContainsFunc(t.lists.ids.list(uint32(number)), matches)
+	}
+	return hasMatch
 }
 
 // filter is like [Topics.All], but yields only the partitions whose stored form satisfies matches.

@@ -28,7 +28,7 @@ var nonReportPaths = []string{
 	"inspect/timeline/elections.go",
 	"inspect/timeline/health.go",
 	"inspect/timeline/history.go",
-	"inspect/timeline/html.go",
+	"inspect/timeline/page/",
 	"inspect/timeline/recent.go",
 	"inspect/timeline/term.go",
 	"internal/fsx/mounted.go",

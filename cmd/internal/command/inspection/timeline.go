@@ -1,6 +1,8 @@
 package inspection
 
 import (
+	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"path"
@@ -18,8 +20,10 @@ import (
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
 	"github.com/kraftctl/kraftctl/inspect/distribution"
 	"github.com/kraftctl/kraftctl/inspect/lifetime"
+	"github.com/kraftctl/kraftctl/inspect/outage"
 	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/inspect/timeline/page"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
@@ -60,13 +64,15 @@ The timeline shows elections, fenced and restarted brokers, failed log directori
 partitions and snapshots. It also shows changes to topics, configurations, ACLs, quotas, users,
 features and voters.
 
-A summary shows how long the quorum had no leader, how long each topic could not be written, and
-which faults caused that. It then lists the outages, and counts the events of each kind. On a
-terminal, the summary follows the events.
+A summary shows how long writes with acks=all may have failed, for each topic and each incident. UP TO
+is an upper bound, which includes the time that Kafka can have taken to notice a fault. RECORDED is the
+part in which the log shows a partition offline or below min.insync.replicas. On a terminal, the summary
+follows the events.
 
-Text output has the latest 200 events and the 10 longest outages of each kind; --limit 0 lists all.
-With --output json, the result has all "events", the "outages", and the period that was "searched".
-JSON Lines output has only the events.
+Text output has the latest 200 events, and the longest topics and incidents; --limit 0 lists all. If
+there are more than 10 single outages, only --verbose lists them. With --output json, the result has
+all "events", the "outages", the "incidents", the "topicTotals", the "totals", and the period that was
+"searched". JSON Lines output has only the events.
 
 Each line shows the time, the offsets, the quorum's epoch and leader, the kind of event and a
 description. The epoch and leader are abbreviated, so "e3 c1" means epoch 3, controller 1.
@@ -111,6 +117,9 @@ To get the timeline as a self-contained web page with search and filters, pass -
 				return cli.UsageError(errors.New("--limit applies only to text output"),
 					"select a period with --from and --to")
 			}
+			if isText && flags.limit > 0 {
+				flags.MaxOutages = timeline.MaxListedOutages
+			}
 			return runTimeline(app, args, &flags)
 		},
 	}
@@ -136,7 +145,7 @@ func (f *timelineFlags) register(app *cli.App, cmd *cobra.Command) {
 	flags.Int32("broker", 0, "show only events about the broker with this `ID` or the partitions that it hosts")
 	flags.StringVar(&f.User, "user", "", "show only events about this `user` (name, User:NAME or glob)")
 	flags.StringVar(&f.config, "broker-config", "",
-		"read min.insync.replicas and broker.session.timeout.ms from this `file`, a broker's server.properties")
+		"read min.insync.replicas and the timeouts from this `file`, a broker's server.properties")
 	flags.IntVar(&f.limit, "limit", defaultTimelineLimit,
 		"list only this `number` of the latest events in text output; 0 lists all")
 	flags.DurationVar(&f.Fold, "fold", time.Second,
@@ -295,11 +304,11 @@ func noteIfTopicIsUnknown(app *cli.App, logs []*metalog.Log, pattern string) err
 
 // writePage writes the timeline to the file in --html.
 func writePage(app *cli.App, events *timeline.Timeline, flags *timelineFlags) error {
-	page, err := timeline.NewPage(events, nil)
+	document, err := page.New(events, nil)
 	if err != nil {
 		return err
 	}
-	return flags.html.Write(app, outputMode(flags.ShowSecrets), page.WriteHTML)
+	return flags.html.Write(app, outputMode(flags.ShowSecrets), document.WriteHTML)
 }
 
 // printEvents prints the timeline in the format that --output selects. limit is the
@@ -313,6 +322,7 @@ func printEvents(app *cli.App, events *timeline.Timeline, scope searchScope, lim
 	if app.Output == cli.OutputText {
 		omitted, err = timeline.WriteText(out, events, timeline.TextOptions{
 			Limit:           limit,
+			ListsOutages:    app.IsVerbose(),
 			EndsWithSummary: output.IsTerminal(app.Out),
 			Colored:         output.Colored(app.Out, app.LookupEnv),
 			Wrap:            output.LineWrapper(app.Out),
@@ -345,15 +355,26 @@ func printEvents(app *cli.App, events *timeline.Timeline, scope searchScope, lim
 
 // addOutages adds the outages to the object of --output json, after the events have been read.
 func addOutages(out cli.Stream, events *timeline.Timeline) error {
-	outages, omitted := events.Outages()
-	if omitted > 0 {
+	report := events.Outages()
+	outages := report.Outages(outage.MaxListed)
+	if omitted := report.OutageCount - len(outages); omitted > 0 {
 		out.AddMember("omittedOutageCount", strconv.Itoa(omitted))
 	}
 	if events.HasUnknownMinISR() {
 		out.AddMember("minIsrUnknown", "true")
 	}
-	if err := out.StartList("outages"); err != nil {
-		return err
+	if totals := events.Totals(); totals != nil {
+		encoded, err := json.Marshal(totals)
+		if err != nil {
+			return err
+		}
+		out.AddMember("totals", string(encoded))
 	}
-	return timeline.WriteOutageLines(out, outages)
+
+	// The stream keeps the first error, so the later calls only repeat it.
+	return cmp.Or(
+		out.StartList("incidents"), timeline.WriteIncidentLines(out, report.Incidents(outage.MaxListed)),
+		out.StartList("topicTotals"), timeline.WriteTopicTotalLines(out, report.Topics),
+		out.StartList("outages"), timeline.WriteOutageLines(out, outages),
+	)
 }

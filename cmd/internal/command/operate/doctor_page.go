@@ -19,6 +19,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/compare"
 	"github.com/kraftctl/kraftctl/inspect/copies"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/inspect/timeline/page"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
@@ -35,16 +36,16 @@ var levelBySeverity = map[finding.Severity]timeline.Level{
 
 // newPage returns the incident page. A metadata log that cannot be read is reported on the page,
 // because the findings matter most in just that situation.
-func newPage(app *cli.App, collected *collect.Result, diagnosis *health.Diagnosis) (*timeline.Page, error) {
+func newPage(app *cli.App, collected *collect.Result, diagnosis *health.Diagnosis) (*page.Page, error) {
 	cluster := mainCluster(collected.Clusters)
 	incident := newIncident(diagnosis, status.Summarize([]*facts.Cluster{cluster}), app.Now())
 	stored := collected.StoredLogs(cluster)
 
 	// Each attempt uses fewer logs than the one before, and explains why the earlier ones failed.
-	var page *timeline.Page
+	var document *page.Page
 	var failures []string
 	read := func(logs []*metalog.Log) (err error) {
-		page, err = readPage(incident, logs, failures)
+		document, err = readPage(incident, logs, failures)
 		return err
 	}
 	succeeded := func(what string, err error) bool {
@@ -69,7 +70,7 @@ func newPage(app *cli.App, collected *collect.Result, diagnosis *health.Diagnosi
 			return nil, err
 		}
 	}
-	return page, nil
+	return document, nil
 }
 
 // mainCluster returns the cluster whose nodes and logs the page shows: the first that has an active
@@ -83,7 +84,7 @@ func mainCluster(clusters []*facts.Cluster) *facts.Cluster {
 
 // readPage returns a page that shows incident with the comparison and the timeline of logs, which
 // may be empty. failures explain why other logs are missing.
-func readPage(incident timeline.Incident, logs []*metalog.Log, failures []string) (*timeline.Page, error) {
+func readPage(incident page.Incident, logs []*metalog.Log, failures []string) (*page.Page, error) {
 	comparison, err := comparisonSection(logs, failures)
 	if err != nil {
 		return nil, err
@@ -96,16 +97,16 @@ func readPage(incident timeline.Incident, logs []*metalog.Log, failures []string
 			return nil, err
 		}
 	}
-	return timeline.NewPage(events, &incident)
+	return page.New(events, &incident)
 }
 
 // newIncident returns the parts of the page that need no metadata log.
-func newIncident(diagnosis *health.Diagnosis, summary *status.Summary, now time.Time) timeline.Incident {
-	incident := timeline.Incident{
+func newIncident(diagnosis *health.Diagnosis, summary *status.Summary, now time.Time) page.Incident {
+	incident := page.Incident{
 		Title:    "Kafka incident report",
 		Subtitle: "Written by kraftctl doctor at " + now.UTC().Format(time.RFC3339),
 		Verdict:  verdictBlock(diagnosis),
-		Sections: []timeline.Section{nodeSection(summary, now)},
+		Sections: []page.Section{nodeSection(summary, now)},
 	}
 	if summary.ClusterID != "" {
 		incident.Title += " for cluster " + summary.ClusterID
@@ -117,8 +118,8 @@ func newIncident(diagnosis *health.Diagnosis, summary *status.Summary, now time.
 }
 
 // verdictBlock returns the lines with which the text output ends.
-func verdictBlock(diagnosis *health.Diagnosis) timeline.Block {
-	block := timeline.Block{Level: timeline.Good, Heading: formatSummary(diagnosis) + formatChecked(diagnosis)}
+func verdictBlock(diagnosis *health.Diagnosis) page.Block {
+	block := page.Block{Level: timeline.Good, Heading: formatSummary(diagnosis) + formatChecked(diagnosis)}
 	if last := diagnosis.LastLine(); last != "" {
 		block.Lines = []string{block.Heading}
 		block.Heading = last
@@ -136,22 +137,22 @@ func verdictBlock(diagnosis *health.Diagnosis) timeline.Block {
 }
 
 // findingSection lists all findings and the skipped checks, in the words of the text output.
-func findingSection(diagnosis *health.Diagnosis) timeline.Section {
+func findingSection(diagnosis *health.Diagnosis) page.Section {
 	renderer := output.Renderer{Verbose: true, RelatedHeading: relatedHeading}
-	section := timeline.Section{ID: "findings", Title: "Findings"}
+	section := page.Section{ID: "findings", Title: "Findings"}
 	for _, f := range diagnosis.Findings {
 		withoutFix := f
 		withoutFix.Fix = finding.Fix{} // the page has its own layout for a fix
 		lines := splitLines(renderer.Findings([]finding.Finding{withoutFix}))
-		block := timeline.Block{Level: levelBySeverity[f.Severity], Heading: lines[0], Lines: lines[1:], Fix: f.Fix}
+		block := page.Block{Level: levelBySeverity[f.Severity], Heading: lines[0], Lines: lines[1:], Fix: f.Fix}
 		section.Blocks = append(section.Blocks, block)
 	}
 
 	if suggestion := formatTimeline(diagnosis); suggestion != "" {
-		section.Blocks = append(section.Blocks, timeline.Block{Lines: splitLines(suggestion)})
+		section.Blocks = append(section.Blocks, page.Block{Lines: splitLines(suggestion)})
 	}
 	if len(diagnosis.NotChecked) > 0 {
-		section.Blocks = append(section.Blocks, timeline.Block{
+		section.Blocks = append(section.Blocks, page.Block{
 			Heading:     text.Count(len(diagnosis.NotChecked), "check") + " could not run",
 			Lines:       splitLines(renderer.NotChecked(diagnosis.NotChecked)),
 			IsCollapsed: diagnosis.Problems() > 0, // otherwise, they limit what the verdict means
@@ -161,10 +162,10 @@ func findingSection(diagnosis *health.Diagnosis) timeline.Section {
 }
 
 // nodeSection shows the overview of "kraftctl status", with a row for every node.
-func nodeSection(summary *status.Summary, now time.Time) timeline.Section {
-	section := timeline.Section{ID: "overview", Title: "Nodes", Table: timeline.Table{Headings: nodeHeadings}}
+func nodeSection(summary *status.Summary, now time.Time) page.Section {
+	section := page.Section{ID: "overview", Title: "Nodes", Table: page.Table{Headings: nodeHeadings}}
 	for _, node := range summary.Nodes {
-		row := timeline.Row{Cells: nodeRow(node)}
+		row := page.Row{Cells: nodeRow(node)}
 		if node.HasProblem() {
 			row.Level = timeline.Bad
 		}
@@ -175,21 +176,21 @@ func nodeSection(summary *status.Summary, now time.Time) timeline.Section {
 	if summary.LeaderID == status.NoLeader || summary.Verdict == verdict.Unknown {
 		overview += text.Sentence(summary.Conclusion())
 	}
-	section.Blocks = []timeline.Block{{Lines: splitLines(overview)}}
+	section.Blocks = []page.Block{{Lines: splitLines(overview)}}
 	return section
 }
 
 // comparisonSection shows how logs differ. It leaves out the conclusion of "inspect compare": the
 // findings already advise on starting nodes, and are based on more facts.
-func comparisonSection(logs []*metalog.Log, failures []string) (timeline.Section, error) {
-	section := timeline.Section{ID: "comparison", Title: "Comparison of the metadata logs"}
+func comparisonSection(logs []*metalog.Log, failures []string) (page.Section, error) {
+	section := page.Section{ID: "comparison", Title: "Comparison of the metadata logs"}
 	for _, failure := range failures {
-		section.Blocks = append(section.Blocks, timeline.Block{Level: timeline.Warn, Lines: []string{failure}})
+		section.Blocks = append(section.Blocks, page.Block{Level: timeline.Warn, Lines: []string{failure}})
 	}
 	if len(logs) < 2 {
 		note := fmt.Sprintf("Not compared, because doctor read %s. Pass the log directories of at least two nodes.",
 			text.Count(len(logs), "metadata log"))
-		section.Blocks = append(section.Blocks, timeline.Block{Lines: []string{note}})
+		section.Blocks = append(section.Blocks, page.Block{Lines: []string{note}})
 		return section, nil
 	}
 
@@ -204,13 +205,13 @@ func comparisonSection(logs []*metalog.Log, failures []string) (timeline.Section
 
 	section.Table.Headings = compare.Headings()
 	for _, c := range report.Copies {
-		row := timeline.Row{Cells: c.Row()}
+		row := page.Row{Cells: c.Row()}
 		if c.Relation == compare.Diverged || c.Relation == compare.Damaged {
 			row.Level = timeline.Bad
 		}
 		section.Table.Rows = append(section.Table.Rows, row)
 	}
-	section.Blocks = append(section.Blocks, timeline.Block{Lines: splitLines(report.DifferenceText())})
+	section.Blocks = append(section.Blocks, page.Block{Lines: splitLines(report.DifferenceText())})
 	return section, nil
 }
 

@@ -1,4 +1,6 @@
-package timeline
+// Package page writes a timeline, a report such as that of doctor, or both as an interactive HTML page.
+// The page is one file that loads nothing else.
+package page
 
 import (
 	"bufio"
@@ -8,9 +10,10 @@ import (
 	"fmt"
 	"html/template"
 	"io"
-	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/inspect/outage"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -26,20 +29,22 @@ var (
 	lanesScript string
 )
 
+const outputBufferSize = 64 << 10
+
 // pageData is the DATA constant of the page's script.
 type pageData struct {
-	Kinds       []Kind       `json:"kinds"`
-	Controllers []int32      `json:"controllers"`
-	Brokers     []int32      `json:"brokers"`
-	Copies      []string     `json:"copies"`
-	Histories   []History    `json:"histories"`
-	Owners      []string     `json:"owners"` // the nodes of each history
-	Terms       []Term       `json:"terms"`
-	Health      []Health     `json:"health"`
-	Fenced      []*Fence     `json:"fenced"`
-	Outages     []pageOutage `json:"outages"`
-	Topics      []string     `json:"topics"` // events refer to topics by their index in this list
-	Start       int          `json:"start"`  // the index of the event at which the table opens, or -1
+	Kinds       []timeline.Kind    `json:"kinds"`
+	Controllers []int32            `json:"controllers"`
+	Brokers     []int32            `json:"brokers"`
+	Copies      []string           `json:"copies"`
+	Histories   []timeline.History `json:"histories"`
+	Owners      []string           `json:"owners"` // the nodes of each history
+	Terms       []timeline.Term    `json:"terms"`
+	Health      []timeline.Health  `json:"health"`
+	Fenced      []*timeline.Fence  `json:"fenced"`
+	Outages     []pageOutage       `json:"outages"`
+	Topics      []string           `json:"topics"` // events refer to topics by their index in this list
+	Start       int                `json:"start"`  // the index of the event at which the table opens, or -1
 }
 
 // A pageOutage is a row in the table of outages.
@@ -54,35 +59,34 @@ type pageText struct {
 	Timeline *timelineText
 }
 
-// timelineText is what the page states about a [Timeline] outside its script.
+// timelineText is what the page states about a [timeline.Timeline] outside its script.
 type timelineText struct {
 	ClusterID string
 	Copies    []string
-	Histories []History
+	Histories []timeline.History
 	Notes     []string
 
-	Impact         *impact
+	Summary        *timeline.Summary
 	OutageTitle    string // empty if there are no outages
 	OutageHeadings []string
-	OutageNotes    []string
 }
 
 // A Page is an interactive HTML page that needs neither the network nor other files.
 type Page struct {
 	text     pageText
-	timeline *Timeline // nil if the page shows only an incident
-	rows     []*pageRow
+	timeline *timeline.Timeline // nil if the page shows only an incident
+	rows     []*tableRow
 }
 
-// NewPage reads the log and returns a page that shows incident, followed by the timeline t, either
+// New reads the log and returns a page that shows incident, followed by the timeline t, either
 // of which may be nil. If there are too many events, frequent ones are grouped.
-func NewPage(t *Timeline, incident *Incident) (*Page, error) {
+func New(t *timeline.Timeline, incident *Incident) (*Page, error) {
 	page := &Page{text: pageText{Incident: incident}, timeline: t}
 	if t == nil {
 		return page, nil
 	}
 
-	grouper, err := t.readPageEvents()
+	grouper, err := readEvents(t)
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +98,7 @@ func NewPage(t *Timeline, incident *Incident) (*Page, error) {
 		}
 	}
 
-	page.text.Timeline = t.newText()
+	page.text.Timeline = newText(t)
 	if grouper.bucketMinutes > 0 {
 		page.text.Timeline.Notes = append(page.text.Timeline.Notes, grouper.note())
 	}
@@ -102,13 +106,12 @@ func NewPage(t *Timeline, incident *Incident) (*Page, error) {
 }
 
 // newText returns the text of the page. Call it after the events have been read.
-func (t *Timeline) newText() *timelineText {
-	page := &timelineText{ClusterID: t.ClusterID, Copies: t.Copies, Histories: t.Histories, Notes: t.allNotes()}
-	page.Impact = summarize(t)
-	if outages, omitted := t.Outages(); len(outages) > 0 {
-		page.OutageTitle = outageTitle(len(outages), omitted)
-		page.OutageHeadings = outageHeadings
-		page.OutageNotes = explainStarts(outages)
+func newText(t *timeline.Timeline) *timelineText {
+	page := &timelineText{ClusterID: t.ClusterID, Copies: t.Copies, Histories: t.Histories, Notes: t.AllNotes()}
+	page.Summary = t.Summary()
+	if report := t.Outages(); report.OutageCount > 0 {
+		page.OutageTitle = timeline.OutageTitle(len(report.Outages(outage.MaxListed)), report.OutageCount)
+		page.OutageHeadings = timeline.OutageHeadings
 	}
 	return page
 }
@@ -121,7 +124,7 @@ func (p *Page) WriteHTML(w io.Writer) error {
 		return err
 	}
 	if t := p.timeline; t != nil {
-		if err := t.writeScript(out, p.rows, p.findStart()); err != nil {
+		if err := writeScript(out, t, p.rows, p.findStart()); err != nil {
 			return err
 		}
 	}
@@ -129,11 +132,10 @@ func (p *Page) WriteHTML(w io.Writer) error {
 	return out.Flush()
 }
 
-// readPageEvents reads the log, and samples the health of the partitions meanwhile.
-func (t *Timeline) readPageEvents() (*eventGrouper, error) {
-	t.tracksHealth = true
+// readEvents reads the log, and samples the health of the partitions meanwhile.
+func readEvents(t *timeline.Timeline) (*eventGrouper, error) {
 	grouper := newEventGrouper()
-	for e, err := range t.undescribedEvents() {
+	for e, err := range t.ChartEvents() {
 		if err != nil {
 			return nil, err
 		}
@@ -148,18 +150,18 @@ func (t *Timeline) readPageEvents() (*eventGrouper, error) {
 
 // parseTemplate returns the template of everything that precedes the script.
 func (p *Page) parseTemplate() *template.Template {
-	t := cmp.Or(p.timeline, &Timeline{})
+	t := cmp.Or(p.timeline, &timeline.Timeline{})
 	funcs := template.FuncMap{
 		"list":  func(copies []string) string { return strings.Join(copies, ", ") },
 		"short": newPathShortener(t.Copies).Replace,
-		"label": t.label,
+		"label": func(copies []string) string { return label(t, copies) },
 	}
 	return template.Must(template.New("page").Funcs(funcs).Parse(pageHTML))
 }
 
 // writeScript writes the data and code of the page, whose table opens at rows[start]. The data
 // is safe inside a script element because encoding/json escapes '<', '>' and '&'.
-func (t *Timeline) writeScript(out *bufio.Writer, rows []*pageRow, start int) error {
+func writeScript(out *bufio.Writer, t *timeline.Timeline, rows []*tableRow, start int) error {
 	topics := topicList{names: []string{}, indexes: map[string]int{}}
 
 	// out retains the first write error, so the last write reports those of the Fprint calls.
@@ -172,25 +174,27 @@ func (t *Timeline) writeScript(out *bufio.Writer, rows []*pageRow, start int) er
 		fmt.Fprint(out, ",")
 	}
 
-	outages, _ := t.Outages()
-	outageRows := sliceutil.Map(outages, func(o *Outage) pageOutage {
-		return pageOutage{Cells: sliceutil.Map(o.cells(), text.Escape), Event: o.row().cells(&topics, nil)}
+	outageRows := sliceutil.Map(t.Outages().Outages(outage.MaxListed), func(o *outage.Outage) pageOutage {
+		cells := timeline.OutageCells(o)
+		row := outageRow(o, cells[len(cells)-1])
+		return pageOutage{Cells: sliceutil.Map(cells, text.Escape), Event: row.cells(&topics, nil)}
 	})
 
 	controllers, brokers := collectNodes(rows)
-	label := func(names ...string) string { return text.Escape(t.label(names)) }
+	escapedLabel := func(names ...string) string { return text.Escape(label(t, names)) }
+	chart := t.Chart()
 
 	// The script expects empty lists to be [], not null.
 	data := pageData{
-		Kinds:       kinds,
+		Kinds:       timeline.Kinds(),
 		Controllers: append([]int32{}, controllers...),
 		Brokers:     append([]int32{}, brokers...),
-		Copies:      sliceutil.Map(t.Copies, func(name string) string { return label(name) }),
-		Owners:      sliceutil.Map(t.Histories, func(h History) string { return label(h.Copies...) }),
-		Histories:   append([]History{}, t.Histories...),
-		Terms:       append([]Term{}, t.terms...),
-		Health:      append([]Health{}, t.health.samples...),
-		Fenced:      append([]*Fence{}, t.health.fences...),
+		Copies:      sliceutil.Map(t.Copies, func(name string) string { return escapedLabel(name) }),
+		Owners:      sliceutil.Map(t.Histories, func(h timeline.History) string { return escapedLabel(h.Copies...) }),
+		Histories:   append([]timeline.History{}, t.Histories...),
+		Terms:       append([]timeline.Term{}, chart.Terms...),
+		Health:      append([]timeline.Health{}, chart.Health...),
+		Fenced:      append([]*timeline.Fence{}, chart.Fences...),
 		Outages:     append([]pageOutage{}, outageRows...),
 		Topics:      topics.names,
 		Start:       start,
@@ -205,7 +209,7 @@ func (t *Timeline) writeScript(out *bufio.Writer, rows []*pageRow, start int) er
 }
 
 // collectNodes returns the sorted IDs of the controllers and brokers that rows mention.
-func collectNodes(rows []*pageRow) (controllers, brokers []int32) {
+func collectNodes(rows []*tableRow) (controllers, brokers []int32) {
 	isController := map[int32]bool{}
 	isBroker := map[int32]bool{}
 	for _, row := range rows {
@@ -215,9 +219,9 @@ func collectNodes(rows []*pageRow) (controllers, brokers []int32) {
 
 		for _, id := range row.nodes {
 			switch {
-			case slices.Contains(controllerKinds, row.kind):
+			case row.kind.ConcernsControllers():
 				isController[id] = true
-			case row.kind.concernsBrokers():
+			case row.kind.ConcernsBrokers():
 				isBroker[id] = true
 			}
 		}

@@ -2,12 +2,10 @@ package timeline_test
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/kraftctl/kraftctl/inspect/selector"
+	"github.com/kraftctl/kraftctl/inspect/outage"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/inspect/topicconfig"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -62,115 +60,6 @@ func fenceSecondBroker(node *lab.Node, epoch int32, wasLeader bool) {
 	node.AppendVersion(epoch, 1, append(records, &metadata.BrokerRegistrationChangeRecord{BrokerId: 2, Fenced: 1})...)
 }
 
-func TestStalls(t *testing.T) {
-	tests := []struct {
-		name    string
-		history func(*lab.Node)
-		options func(*timeline.Options)
-		want    []int64 // the lengths of the stalls of ledger-0, in seconds
-		hasNote bool
-	}{
-		{
-			name:    "the broker led a partition of a topic that is not selected",
-			history: func(n *lab.Node) { fenceSecondBroker(n, epoch1, true) },
-			want:    []int64{9},
-		},
-		{
-			name:    "another session timeout",
-			history: func(n *lab.Node) { fenceSecondBroker(n, epoch1, true) },
-			options: func(o *timeline.Options) { o.SessionTimeout = 20 * time.Second },
-			want:    []int64{20},
-		},
-		{
-			name: "a controlled shutdown",
-			history: func(n *lab.Node) {
-				shutdown := &metadata.BrokerRegistrationChangeRecord{BrokerId: 2, InControlledShutdown: 1}
-				n.AppendVersion(epoch1, 1, shutdown)
-				fenceSecondBroker(n, epoch1, true)
-			},
-		},
-		{
-			name: "a follower restarts",
-			history: func(n *lab.Node) {
-				fenceSecondBroker(n, epoch1, false)
-				idle(n, epoch1, 10*time.Second)
-				registerBroker(n, epoch1, 2, 2)
-			},
-			hasNote: true,
-		},
-		{
-			name: "a follower returns without a restart",
-			history: func(n *lab.Node) {
-				fenceSecondBroker(n, epoch1, false)
-				idle(n, epoch1, 10*time.Second)
-				n.Append(epoch1, &metadata.UnfenceBrokerRecord{Id: 2})
-			},
-			want: []int64{9},
-		},
-		{
-			name: "no controller could fence the broker",
-			history: func(n *lab.Node) {
-				n.DelayMillis += 59_000
-				n.Elect(epoch2, 1, 1)
-				idle(n, epoch2, 8*time.Second)
-				fenceSecondBroker(n, epoch2, false)
-			},
-			want: []int64{69},
-		},
-		{
-			name: "the new controller needs some seconds to become active",
-			history: func(n *lab.Node) {
-				n.DelayMillis += 59_000
-				n.Elect(epoch2, 1, 1)
-				idle(n, epoch2, 12*time.Second)
-				fenceSecondBroker(n, epoch2, true)
-			},
-			want: []int64{73},
-		},
-		{
-			name: "the leader removes the broker before the new controller does",
-			history: func(n *lab.Node) {
-				n.DelayMillis += 59_000
-				n.Elect(epoch2, 1, 1).Append(epoch2, changeLedger(0, keepsLeader, 1))
-				idle(n, epoch2, 7*time.Second)
-				n.Append(epoch2, &metadata.FenceBrokerRecord{Id: 2})
-			},
-			want: []int64{61},
-		},
-		{
-			name: "the range ends before the fencing",
-			history: func(n *lab.Node) {
-				idle(n, epoch1, 2*time.Second)
-				fenceSecondBroker(n, epoch1, true)
-			},
-			options: func(o *timeline.Options) { o.To = 9 }, // the record after the idle minute
-			want:    []int64{6},
-		},
-	}
-	for _, test := range tests {
-		t.Run(test.name, func(t *testing.T) {
-			node := newBusyLedger()
-			test.history(node)
-			opts := timeline.DefaultOptions()
-			opts.Topic = selector.NewTopic("ledger")
-			opts.Kinds = []timeline.Kind{timeline.PartitionStalled}
-			if test.options != nil {
-				test.options(&opts)
-			}
-
-			var got []int64
-			for _, o := range readOutages(t, opts, node.Log(t)) {
-				got = append(got, o.DurationMs/1000)
-			}
-			text := renderText(t, readEvents(t, opts, node.Log(t)), 1)
-			if hasNote := strings.Contains(text, "a clean stop looks the same"); !slices.Equal(got, test.want) ||
-				hasNote != test.hasNote {
-				t.Errorf("got stalls of %v seconds, want %v and a note: %t:\n%s", got, test.want, test.hasNote, text)
-			}
-		})
-	}
-}
-
 func TestPeriodWithoutRecordsHasTheOutagesAroundIt(t *testing.T) {
 	node := newLedger(1).Append(epoch1, changeLedger(0, image.NoLeader))
 	node.DelayMillis += 60_000
@@ -184,7 +73,7 @@ func TestPeriodWithoutRecordsHasTheOutagesAroundIt(t *testing.T) {
 	checkOutageTexts(t, outages,
 		"partition ledger-0 was offline", "the quorum had no leader until controller 1 was elected in epoch 2")
 	for _, o := range outages {
-		if o.DurationMs != 20_000 || !o.BeganEarlier || o.Outcome != timeline.EndUnknown {
+		if o.DurationMs != 20_000 || !o.BeganEarlier || o.Outcome != outage.EndUnknown {
 			t.Errorf("got %+v, want an outage that lasts through the 20 seconds", o)
 		}
 	}
@@ -213,12 +102,12 @@ func TestDirectoryIsUnavailableWhileItHasReplicas(t *testing.T) {
 	}
 	ends := []struct {
 		end  func(*lab.Node)
-		want timeline.Outcome
+		want outage.Outcome
 	}{
-		{func(*lab.Node) {}, timeline.NotEnded},
-		{func(n *lab.Node) { registerBroker(n, epoch1, 1, 3, firstDisk, secondDisk) }, timeline.Recovered},
-		{func(n *lab.Node) { n.AppendVersion(epoch1, 1, moveReplica) }, timeline.Removed},
-		{func(n *lab.Node) { n.Append(epoch1, &metadata.RemoveTopicRecord{TopicId: ledgerID}) }, timeline.Removed},
+		{func(*lab.Node) {}, outage.NotEnded},
+		{func(n *lab.Node) { registerBroker(n, epoch1, 1, 3, firstDisk, secondDisk) }, outage.Recovered},
+		{func(n *lab.Node) { n.AppendVersion(epoch1, 1, moveReplica) }, outage.Removed},
+		{func(n *lab.Node) { n.Append(epoch1, &metadata.RemoveTopicRecord{TopicId: ledgerID}) }, outage.Removed},
 	}
 	for name, fail := range failures {
 		for i, test := range ends {

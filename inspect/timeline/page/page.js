@@ -106,7 +106,10 @@ function createOutageRow(outage) {
 }
 
 // No event begins the outages of these kinds, so the event that ends them stands in.
-const END_KINDS = { "quorum-leaderless": "controller-elected", "partition-stalled": "broker-fenced" };
+const END_KINDS = {
+  "quorum-leaderless": ["controller-elected"],
+  "partition-stalled": ["broker-fenced", "broker-registered", "directory-failed", "isr-shrunk"],
+};
 
 // pickOutage selects the event with which an outage began, and shows the details of the outage.
 function pickOutage({ event: outage, cells }) {
@@ -114,8 +117,8 @@ function pickOutage({ event: outage, cells }) {
     const event = events[index];
     const includesStart = event[OFFSET] <= outage[OFFSET] && outage[OFFSET] <= event[LAST_OFFSET];
     const sharesTopic = outage[TOPICS].length === 0 || event[TOPICS].some((topic) => outage[TOPICS].includes(topic));
-    const endKind = END_KINDS[kinds[outage[KIND]]];
-    const isRelated = endKind ? kinds[event[KIND]] === endKind : event[KIND] === outage[KIND] && sharesTopic;
+    const endKinds = END_KINDS[kinds[outage[KIND]]];
+    const isRelated = endKinds ? endKinds.includes(kinds[event[KIND]]) : event[KIND] === outage[KIND] && sharesTopic;
     return event[HISTORY] === 0 && includesStart && isRelated;
   });
   if (index !== undefined) pick(index, { scroll: true });

@@ -1,4 +1,4 @@
-package timeline_test
+package page_test
 
 import (
 	"regexp"
@@ -11,26 +11,6 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/testkit/lab"
 )
-
-// renderPage returns the HTML page for events.
-func renderPage(t *testing.T, events *eventLog) string {
-	t.Helper()
-	return renderIncidentPage(t, events, nil)
-}
-
-// renderIncidentPage returns the HTML page for events, with an incident that may be nil.
-func renderIncidentPage(t *testing.T, events *eventLog, incident *timeline.Incident) string {
-	t.Helper()
-	page, err := timeline.NewPage(events.Timeline, incident)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var html strings.Builder
-	if err := page.WriteHTML(&html); err != nil {
-		t.Fatal(err)
-	}
-	return html.String()
-}
 
 func TestPageContainsNodesAndHealth(t *testing.T) {
 	page := renderPage(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)))
@@ -78,4 +58,20 @@ func TestPageCountsPartitionThatNeverHadLeader(t *testing.T) {
 
 	page := renderPage(t, readEvents(t, timeline.DefaultOptions(), node.Log(t)))
 	checkContains(t, page, `"offline":1}`)
+}
+
+func TestPageHasTheSummaryAndItsLimits(t *testing.T) {
+	const hidden = "Not shown: a leader that hangs but keeps its session"
+	html := renderPage(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)))
+	checkContains(t, html, "Writes with acks=all may have failed for up to", "broker 12 was fenced", hidden)
+
+	node := lab.NewNode(1).Elect(1, 1, 1)
+	html = renderPage(t, readEvents(t, timeline.DefaultOptions(), node.Log(t)))
+	checkContains(t, html, "The log shows no outages in this period", hidden)
+
+	id := metadata.UUID{15: 1}
+	node.Append(1, &metadata.TopicRecord{Name: "a", TopicId: id},
+		&metadata.PartitionRecord{TopicId: id, Replicas: []int32{1, 2}, Isr: []int32{1}, Leader: 1})
+	html = renderPage(t, readEvents(t, timeline.DefaultOptions(), node.Log(t)))
+	checkContains(t, html, "the log does not show min.insync.replicas for topic a")
 }

@@ -1,4 +1,4 @@
-package timeline
+package page
 
 // This file gives the copies of a log short names for the HTML page.
 
@@ -7,29 +7,17 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftctl/kraftctl/inspect/copies"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
-// identifyCopies returns the node ID of each copy, by name. It omits the copies that their ID does
-// not identify, such as a node's disk and its backup.
-func identifyCopies(all []*copies.Copy) map[string]int32 {
-	nodeIDs := map[string]int32{}
-	for _, group := range sliceutil.GroupBy(all, func(c *copies.Copy) int32 { return c.NodeID }) {
-		if len(group) == 1 && group[0].NodeID >= 0 {
-			nodeIDs[group[0].Name] = group[0].NodeID
-		}
-	}
-	return nodeIDs
-}
-
 // label returns a phrase such as "nodes 2, 3" for the named copies. A copy without a node ID is
 // represented by its shortened path.
-func (t *Timeline) label(names []string) string {
+func label(t *timeline.Timeline, names []string) string {
 	var ids []int32
 	var labels []string
 	for _, name := range names {
-		if id, ok := t.nodeIDs[name]; ok {
+		if id, ok := t.NodeIDs[name]; ok {
 			ids = append(ids, id)
 		} else {
 			labels = append(labels, newPathShortener(t.Copies).Replace(name))

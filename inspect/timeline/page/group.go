@@ -1,10 +1,11 @@
-package timeline
+package page
 
 import (
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
@@ -20,15 +21,15 @@ const (
 // An eventGrouper collects the events for the HTML page. When there are too many, it merges
 // the events of each frequent kind that fall into the same bucket of time.
 type eventGrouper struct {
-	rows          []*pageRow
-	total         int          // the number of events added
-	countByKind   map[Kind]int // the number of events added, by kind
-	bucketMinutes int64        // the width of a bucket, or 0 if nothing has been grouped
+	rows          []*tableRow
+	total         int                   // the number of events added
+	countByKind   map[timeline.Kind]int // the number of events added, by kind
+	bucketMinutes int64                 // the width of a bucket, or 0 if nothing has been grouped
 
 	// Once there are buckets, a frequent event joins its group as soon as it is added, which saves
 	// the time and memory for its description.
-	rowByKey map[groupKey]*pageRow // the latest row of each group
-	joined   int                   // the number of such events since the last call of group
+	rowByKey map[groupKey]*tableRow // the latest row of each group
+	joined   int                    // the number of such events since the last call of group
 
 	line []byte // reused for each description
 }
@@ -36,34 +37,31 @@ type eventGrouper struct {
 // A groupKey identifies the events that can share a row.
 type groupKey struct {
 	bucket  int64
-	kind    Kind
-	level   Level
+	kind    timeline.Kind
+	level   timeline.Level
 	history int
 }
 
 func newEventGrouper() *eventGrouper {
-	return &eventGrouper{countByKind: map[Kind]int{}, rowByKey: map[groupKey]*pageRow{}}
+	return &eventGrouper{countByKind: map[timeline.Kind]int{}, rowByKey: map[groupKey]*tableRow{}}
 }
 
 // add adds e, which may lack its description, and groups the events if they exceed maxPageEvents.
-func (g *eventGrouper) add(e *Event) {
+func (g *eventGrouper) add(e *timeline.Event) {
 	g.total++
 	g.countByKind[e.Kind]++
 
-	if len(e.partitions) > 0 {
-		e.summarizePartitions()
-	}
+	e.Summarize()
 	row := rowOf(e)
 	if group := g.findGroup(&row); group != nil {
 		group.absorb(&row)
 		g.joined++
 	} else {
-		g.line = e.describe(g.line)
+		row.text = e.Description(&g.line)
 
 		// The slices of e will be reused for later events.
 		stored := row
-		stored.text = e.Text + string(e.line)
-		stored.ranges = e.rangesOfTopics()
+		stored.ranges = e.RangesOfTopics()
 		stored.nodes = slices.Clone(e.Nodes)
 		stored.topics = slices.Clone(e.Topics)
 		g.store(&stored)
@@ -90,13 +88,13 @@ func (g *eventGrouper) note() string {
 }
 
 // keyOf returns the group of row. The bucket width must not be 0.
-func (g *eventGrouper) keyOf(row *pageRow) groupKey {
+func (g *eventGrouper) keyOf(row *tableRow) groupKey {
 	bucketWidth := g.bucketMinutes * time.Minute.Milliseconds()
 	return groupKey{bucket: row.time / bucketWidth, kind: row.kind, level: row.level, history: row.history}
 }
 
 // findGroup returns the stored row that should absorb row, or nil if row stays separate.
-func (g *eventGrouper) findGroup(row *pageRow) *pageRow {
+func (g *eventGrouper) findGroup(row *tableRow) *tableRow {
 	if g.bucketMinutes == 0 || g.countByKind[row.kind] <= maxRareEvents {
 		return nil
 	}
@@ -104,7 +102,7 @@ func (g *eventGrouper) findGroup(row *pageRow) *pageRow {
 }
 
 // store adds a row.
-func (g *eventGrouper) store(row *pageRow) {
+func (g *eventGrouper) store(row *tableRow) {
 	if g.bucketMinutes > 0 {
 		g.rowByKey[g.keyOf(row)] = row
 	}

@@ -1,10 +1,11 @@
-package timeline
+package page
 
 import (
 	"cmp"
 	"slices"
 	"time"
 
+	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/finding"
 )
 
@@ -14,7 +15,7 @@ import (
 // maxTroublePause is the longest pause between two alarming events of one incident.
 const maxTroublePause = 5 * time.Minute
 
-// An Incident is a report that [NewPage] places above the timeline. Its strings are plain text
+// An Incident is a report that [New] places above the timeline. Its strings are plain text
 // that may come from untrusted sources.
 type Incident struct {
 	Title    string
@@ -39,13 +40,13 @@ type Table struct {
 
 // A Row is a row of a [Table].
 type Row struct {
-	Level Level // determines the color; may be empty
+	Level timeline.Level // determines the color; may be empty
 	Cells []string
 }
 
 // A Block is a heading, preformatted lines and a fix, any of which may be empty.
 type Block struct {
-	Level   Level // determines the color; may be empty
+	Level   timeline.Level // determines the color; may be empty
 	Heading string
 	Lines   []string
 	Fix     finding.Fix
@@ -60,17 +61,17 @@ func (p *Page) findStart() int {
 	if index, ok := findWorst(p.rows); ok && p.text.Incident == nil {
 		return index
 	}
-	return findIncident(p.rows, p.timeline.health.samples)
+	return findIncident(p.rows, p.timeline.Chart().Health)
 }
 
 // findWorst returns the index of the worst critical row: the first that makes the log unreliable,
 // or else the one with the greatest harm. Of equally harmful rows, it returns the latest.
-func findWorst(rows []*pageRow) (index int, ok bool) {
+func findWorst(rows []*tableRow) (index int, ok bool) {
 	for i, row := range rows {
-		if row.level != Bad {
+		if row.level != timeline.Bad {
 			continue
 		}
-		if slices.Contains(unreliableLogKinds, row.kind) {
+		if row.kind.ShowsUnreliableLog() {
 			return i, true
 		}
 		if !ok || compareHarm(row, rows[index]) >= 0 {
@@ -82,10 +83,12 @@ func findWorst(rows []*pageRow) (index int, ok bool) {
 }
 
 // harmfulKinds are ordered by increasing harm: the loss of replicas, of availability, and of records.
-var harmfulKinds = []Kind{DirectoryFailed, UnderMinISR, PartitionOffline, LeaderUnclean}
+var harmfulKinds = []timeline.Kind{
+	timeline.DirectoryFailed, timeline.UnderMinISR, timeline.PartitionOffline, timeline.LeaderUnclean,
+}
 
 // compareHarm compares critical rows by their kind, and then by the number of affected partitions.
-func compareHarm(a, b *pageRow) int {
+func compareHarm(a, b *tableRow) int {
 	return cmp.Or(
 		cmp.Compare(slices.Index(harmfulKinds, a.kind), slices.Index(harmfulKinds, b.kind)),
 		cmp.Compare(a.count, b.count),
@@ -94,9 +97,9 @@ func compareHarm(a, b *pageRow) int {
 
 // findIncident returns the index of the row with which the latest incident began, or -1 if there
 // are no rows. If nothing is alarming, it returns the last row.
-func findIncident(rows []*pageRow, health []Health) int {
+func findIncident(rows []*tableRow, health []timeline.Health) int {
 	for i, row := range rows {
-		if slices.Contains(unreliableLogKinds, row.kind) {
+		if row.kind.ShowsUnreliableLog() {
 			return i
 		}
 	}
@@ -119,7 +122,7 @@ func findIncident(rows []*pageRow, health []Health) int {
 
 // unhealthySince returns the time since which there have been offline or under-replicated
 // partitions without interruption. It returns false if all partitions are healthy in the end.
-func unhealthySince(samples []Health) (since int64, ok bool) {
+func unhealthySince(samples []timeline.Health) (since int64, ok bool) {
 	for _, sample := range slices.Backward(samples) {
 		if sample.UnderReplicated == 0 && sample.Offline == 0 {
 			break
@@ -132,18 +135,18 @@ func unhealthySince(samples []Health) (since int64, ok bool) {
 
 // startupLength returns the number of rows before the first broker of a new cluster was unfenced.
 // Elections are normal while the controllers start one after another.
-func startupLength(rows []*pageRow) int {
+func startupLength(rows []*tableRow) int {
 	if len(rows) == 0 || !rows[0].isFirstElection() {
 		return 0
 	}
-	return max(slices.IndexFunc(rows, func(row *pageRow) bool { return row.kind == BrokerUnfenced }), 0)
+	return max(slices.IndexFunc(rows, func(row *tableRow) bool { return row.kind == timeline.BrokerUnfenced }), 0)
 }
 
 // lastTrouble returns the index of the first row in the last run of alarming rows. A run ends with
 // a long pause, or with a recovery that leaves all partitions healthy.
-func lastTrouble(rows []*pageRow, health []Health) (index int, ok bool) {
+func lastTrouble(rows []*tableRow, health []timeline.Health) (index int, ok bool) {
 	for i, row := range slices.Backward(rows) {
-		isRecovery := row.kind == BrokerUnfenced || row.kind == ISRExpanded
+		isRecovery := row.kind == timeline.BrokerUnfenced || row.kind == timeline.ISRExpanded
 		if ok && isRecovery && wasHealthyBefore(health, rows[index].time) {
 			break
 		}
@@ -160,8 +163,8 @@ func lastTrouble(rows []*pageRow, health []Health) (index int, ok bool) {
 }
 
 // wasHealthyBefore reports whether all partitions were healthy just before a time.
-func wasHealthyBefore(samples []Health, timestamp int64) bool {
-	next, _ := slices.BinarySearchFunc(samples, timestamp, func(sample Health, timestamp int64) int {
+func wasHealthyBefore(samples []timeline.Health, timestamp int64) bool {
+	next, _ := slices.BinarySearchFunc(samples, timestamp, func(sample timeline.Health, timestamp int64) int {
 		return cmp.Compare(sample.Time, timestamp)
 	})
 	_, isUnhealthy := unhealthySince(samples[max(next-1, 0):next])
@@ -169,12 +172,12 @@ func wasHealthyBefore(samples []Health, timestamp int64) bool {
 }
 
 // isAlarming reports whether r may be part of an incident. The election that creates a cluster is not.
-func (r *pageRow) isAlarming() bool {
-	return (r.level == Warn || r.level == Bad) && !r.isFirstElection()
+func (r *tableRow) isAlarming() bool {
+	return (r.level == timeline.Warn || r.level == timeline.Bad) && !r.isFirstElection()
 }
 
 // isFirstElection reports whether r is the election that creates a cluster.
-func (r *pageRow) isFirstElection() bool {
+func (r *tableRow) isFirstElection() bool {
 	// A running cluster may not serve offset 0.
-	return r.kind == ControllerElected && r.offset <= 1
+	return r.kind == timeline.ControllerElected && r.offset <= 1
 }

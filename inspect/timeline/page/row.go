@@ -1,4 +1,4 @@
-package timeline
+package page
 
 import (
 	"fmt"
@@ -6,18 +6,20 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/inspect/outage"
+	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// A pageRow is a row in the HTML page's table of events. It represents one [Event], whose fields
+// A tableRow is a row in the HTML page's table of events. It represents one [timeline.Event], whose fields
 // it shares, or a group of similar events. All rows stay in memory until the page is written.
-type pageRow struct {
+type tableRow struct {
 	offset, lastOffset int64
 	time, lastTime     int64
 	epoch, controller  int32
-	kind               Kind
-	level              Level
+	kind               timeline.Kind
+	level              timeline.Level
 	text               string // the description of the first event
 	nodes              []int32
 	topics             []string
@@ -26,12 +28,12 @@ type pageRow struct {
 	count              int
 
 	absorbed int    // the number of events in addition to the first
-	ranges   string // the values of [Event.Ranges] in the order of topics, separated by spaces
+	ranges   string // the values of [timeline.Event.Ranges] in the order of topics, separated by spaces
 }
 
 // rowOf returns a row without text and ranges, which shares its slices with e.
-func rowOf(e *Event) pageRow {
-	return pageRow{
+func rowOf(e *timeline.Event) tableRow {
+	return tableRow{
 		offset:     e.Offset,
 		lastOffset: e.LastOffset,
 		time:       e.Time,
@@ -48,52 +50,30 @@ func rowOf(e *Event) pageRow {
 	}
 }
 
-// row returns o as a row that lasts from its start to its end.
-func (o *Outage) row() *pageRow {
-	o.sortPartitions()
-	row := &pageRow{
+// outageRow returns a row that lasts from the start of o to its end.
+func outageRow(o *outage.Outage, description string) *tableRow {
+	kind := timeline.Kind(o.Kind)
+	row := &tableRow{
 		offset:     o.Offset,
 		lastOffset: o.EndOffset,
 		time:       o.Start,
 		lastTime:   o.End,
 		epoch:      -1,
-		controller: unknownNode,
-		kind:       o.Kind,
-		level:      levels[o.Kind],
-		text:       o.describe(),
+		controller: outage.NoNode,
+		kind:       kind,
+		level:      kind.Level(),
+		text:       description,
+		topics:     o.Topics(),
+		ranges:     strings.Join(timeline.OutageRanges(o), " "),
 	}
-	if o.Broker != unknownNode {
+	if o.Broker != outage.NoNode {
 		row.nodes = []int32{o.Broker}
 	}
-
-	var ranges []byte
-	for topic, partitions := range groupByTopic(o.partitions) {
-		row.topics = append(row.topics, topic)
-		ranges = append(appendRanges(ranges, partitions, partitionID), ' ')
-	}
-	row.ranges = string(ranges)
 	return row
 }
 
-// rangesOfTopics returns the value of [pageRow.ranges] for an event that has been described.
-func (e *Event) rangesOfTopics() string {
-	if !e.hasRanges() {
-		return ""
-	}
-	byTopic := map[string][]partitionChange{}
-	for topic, changes := range e.partitionsByTopic {
-		byTopic[topic] = changes
-	}
-
-	var ranges []byte
-	for _, topic := range e.Topics {
-		ranges = append(appendRanges(ranges, byTopic[topic], partitionID), ' ')
-	}
-	return string(ranges)
-}
-
 // absorb merges other into r.
-func (r *pageRow) absorb(other *pageRow) {
+func (r *tableRow) absorb(other *tableRow) {
 	r.absorbed += 1 + other.absorbed
 	r.count += other.count
 	r.lastOffset = max(r.lastOffset, other.lastOffset)
@@ -137,7 +117,7 @@ func (l *topicList) indexOf(name string) int {
 
 // cells returns the row as an array, which takes a third of the space of a JSON object. The order
 // of the elements must match the index constants in the page's script. New topics are added to topics.
-func (r *pageRow) cells(topics *topicList, allCopies []string) []any {
+func (r *tableRow) cells(topics *topicList, allCopies []string) []any {
 	copies := sliceutil.Map(r.copies, func(name string) int { return slices.Index(allCopies, name) })
 
 	description := r.text
@@ -153,7 +133,7 @@ func (r *pageRow) cells(topics *topicList, allCopies []string) []any {
 		r.lastTime,
 		r.epoch,
 		r.controller,
-		slices.Index(kinds, r.kind),
+		slices.Index(timeline.Kinds(), r.kind),
 		text.Escape(description),
 		append([]int32{}, r.nodes...),
 		sliceutil.Map(r.topics, topics.indexOf),
@@ -167,7 +147,7 @@ func (r *pageRow) cells(topics *topicList, allCopies []string) []any {
 
 // partitionRanges returns the partition IDs of each topic of r, such as "0-11,14", for the
 // search on the page. The result is empty, but not nil, if r has no list of partitions.
-func (r *pageRow) partitionRanges() []string {
+func (r *tableRow) partitionRanges() []string {
 	const anyPartition = "*"
 
 	if r.absorbed > 0 {
