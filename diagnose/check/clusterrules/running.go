@@ -87,9 +87,11 @@ var ReplicasNotInSync = finding.Register(finding.Rule{
 		OnNode:   []*finding.Rule{NodeStopped, ServerLogError, NotReady, RepeatedFencing, RepeatedISRChanges},
 		AnyError: finding.OfSameNode,
 	},
-	What: "A broker is running, but some of its replicas are not catching up with their leaders.",
-	Why:  "The partitions are under-replicated. If another broker stops, the partitions may reject writes.",
-	Fix:  "Unless the broker has just started, check its server log for disk and authentication errors.",
+	What: "A broker is running, but some of its replicas are not catching up with their leaders. If brokers are " +
+		"missing from each other's ISRs, the finding names the broker that is part of every such pair.",
+	Why: "The partitions are under-replicated. If another broker stops, the partitions may reject writes.",
+	Fix: "Unless the broker has just started, check its server log for disk and authentication errors, and its " +
+		"connections to the other brokers.",
 })
 
 // PartitionUnavailable is the rule for partitions that are offline or reject writes.

@@ -4,6 +4,7 @@
 package nodes
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/access/collect/facts"
@@ -13,10 +14,12 @@ import (
 	"github.com/kraftctl/kraftctl/diagnose/check/infer"
 	"github.com/kraftctl/kraftctl/diagnose/health/internal/logfindings"
 	"github.com/kraftctl/kraftctl/diagnose/impact"
+	"github.com/kraftctl/kraftctl/inspect/outage"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
+	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // throttleKey is the key of a finding that blames a leftover replication throttle.
@@ -24,12 +27,12 @@ const throttleKey = "follower.replication.throttled.rate"
 
 // reportLaggingReplicas reports running brokers whose replicas do not catch up.
 func reportLaggingReplicas(p *check.Pass, health *brokerHealth) {
-	lagging := findLaggingReplicas(health.metadata, health.isDown)
+	lagging, links := findLaggingReplicas(health.metadata, health.isDown)
 	if len(lagging) == 0 {
 		return
 	}
 	brokers := sliceutil.SortedKeys(lagging)
-	reportUnreachableLeader(p, health, brokers)
+	reportUnreachableLeader(p, health, &links, brokers)
 
 	removeThrottle := leftoverThrottleCommand(health.metadata)
 	if view := health.view; view != nil && (view.ReassignmentsFailure != nil || view.Filtered != nil) {
@@ -41,11 +44,23 @@ func reportLaggingReplicas(p *check.Pass, health *brokerHealth) {
 	}
 
 	isBlocked := isReplicationBlocked(p)
+	hasOtherCause := isBlocked || len(mayBeThrottled) > 0 || slices.ContainsFunc(links.Leaders, health.isDown)
+	if links.IsMutual() && !hasOtherCause {
+		p.Report(brokenLinksFinding(p.PlaceOfNode(links.Common[0], health.source), &links, lagging, health))
+		for _, id := range links.Followers {
+			reportServerLogErrors(p, id)
+		}
+		brokers = sliceutil.Reject(brokers, func(id int32) bool { return slices.Contains(links.Followers, id) })
+	}
+
 	for _, id := range brokers {
 		f := laggingBrokerFinding(id, p.PlaceOfNode(id, health.source), lagging[id], health)
+		if len(links.Common) == 2 && slices.Contains(links.Followers, id) && !hasOtherCause {
+			f.Fix = f.Fix.Thenf("Check the network between %s, because no other pair of brokers is out of sync.",
+				text.Nodes("broker", links.Common))
+		}
 
 		// Name the most likely cause, or else show the errors in the broker's server log.
-		local := p.LocalNode(id)
 		switch {
 		case isBlocked: // another check reports the cause
 		case mayBeThrottled[id]:
@@ -55,16 +70,52 @@ func reportLaggingReplicas(p *check.Pass, health *brokerHealth) {
 			f.IsSymptom = false
 			f.IsIndependent = true
 			f.Fix = finding.Advice("Remove the replication throttle.").Run(removeThrottle)
-		case local != nil && local.Facts.ServerLog != nil:
-			logfindings.ReportErrors(p, local.Facts.ServerLog, local.Title())
+		default:
+			reportServerLogErrors(p, id)
 		}
 		p.Report(f)
 	}
 }
 
-// laggingBrokerFinding describes a broker that is out of sync for some partitions. If any
-// partitions reject requests until the broker has caught up, the finding is an error, and
-// those partitions are marked as listed.
+// reportServerLogErrors reports the errors in the server log of a broker, if there is one.
+func reportServerLogErrors(p *check.Pass, id int32) {
+	if local := p.LocalNode(id); local != nil && local.Facts.ServerLog != nil {
+		logfindings.ReportErrors(p, local.Facts.ServerLog, local.Title())
+	}
+}
+
+// brokenLinksFinding describes brokers that are out of sync with each other in both directions. It names
+// those that are part of every pair, because the others are in sync among themselves.
+func brokenLinksFinding(
+	place finding.Place, links *outage.BrokenLinks, lagging map[int32]*brokerLag, health *brokerHealth,
+) finding.Finding {
+	subject := text.Nodes("broker", links.Common)
+	ends := subject
+	if others := links.Others(); len(others) > 0 {
+		subject += " and other brokers"
+		ends += " and " + advice.NameNodes("broker", others)
+	}
+
+	f := clusterrules.ReplicasNotInSync.At(place, "%s are running but are not in each other's ISRs", subject)
+	if len(links.Common) == 1 {
+		f.NodeID = &links.Common[0]
+		f = f.WithEvidence(fmt.Sprintf("broker %d is the leader or the follower of every replica that is out of sync",
+			links.Common[0]))
+	}
+	for i, id := range links.Followers {
+		f.AddTopics(lagging[id].topics...)
+		if i < advice.MaxSeparateFixes || slices.Contains(links.Common, id) {
+			f = f.WithEvidence(fmt.Sprintf("broker %d is not in the ISR of %s", id, &lagging[id].partitions))
+		}
+	}
+
+	f.Fix = finding.Fixf("Unless a broker has just started, check the network between %s in both directions: "+
+		"the firewall, name resolution and advertised.listeners.", ends).
+		Thenf("Check the server log of %s for disk and authentication errors.", text.Nodes("broker", links.Common))
+	return withBlockedPartitions(f, links.Followers, health)
+}
+
+// laggingBrokerFinding describes a broker that is out of sync for some partitions.
 func laggingBrokerFinding(
 	id int32, place finding.Place, lag *brokerLag, health *brokerHealth,
 ) finding.Finding {
@@ -73,12 +124,24 @@ func laggingBrokerFinding(
 	f = f.WithEvidence("partitions: " + lag.partitions.String())
 	f.NodeID = &id
 	f.AddTopics(lag.topics...)
+	return withBlockedPartitions(f, []int32{id}, health)
+}
 
-	blocked := sliceutil.Filter(health.affectedBy(id), func(partition impact.Partition) bool {
-		blocksWrites := partition.Effect == impact.RefusesWrites && !slices.Contains(partition.InSync, id)
-		blocksElection := partition.Effect == impact.Offline && slices.Contains(partition.WaitsFor, id)
-		return blocksWrites || blocksElection
-	})
+// withBlockedPartitions makes f an error if any partitions reject requests until one of brokers has caught
+// up. It marks those partitions as listed.
+func withBlockedPartitions(f finding.Finding, brokers []int32, health *brokerHealth) finding.Finding {
+	var blocked []impact.Partition
+	isIncluded := map[metadata.TopicPartition]bool{}
+	for _, id := range brokers {
+		for _, partition := range health.affectedBy(id) {
+			blocksWrites := partition.Effect == impact.RefusesWrites && !slices.Contains(partition.InSync, id)
+			blocksElection := partition.Effect == impact.Offline && slices.Contains(partition.WaitsFor, id)
+			if (blocksWrites || blocksElection) && !isIncluded[partition.TopicPartition()] {
+				isIncluded[partition.TopicPartition()] = true
+				blocked = append(blocked, partition)
+			}
+		}
+	}
 	if len(blocked) > 0 {
 		f = health.withListedPartitions(f, blocked)
 		f.Severity = finding.Error
@@ -93,9 +156,12 @@ type brokerLag struct {
 	topics     []string
 }
 
-// findLaggingReplicas returns, for each running broker, the partitions whose ISR lacks it.
-func findLaggingReplicas(metadata *image.Image, isDown func(broker int32) bool) map[int32]*brokerLag {
-	lagging := map[int32]*brokerLag{}
+// findLaggingReplicas returns, for each running broker, the partitions whose ISR lacks it. It also
+// returns the pairs of those brokers and the partitions' leaders.
+func findLaggingReplicas(
+	metadata *image.Image, isDown func(broker int32) bool,
+) (lagging map[int32]*brokerLag, links outage.BrokenLinks) {
+	lagging = map[int32]*brokerLag{}
 	for topic, partition := range metadata.Topics.Unsettled() {
 		for _, id := range partition.Replicas {
 			if !infer.IsLagging(&partition, id) {
@@ -115,13 +181,19 @@ func findLaggingReplicas(metadata *image.Image, isDown func(broker int32) bool) 
 				lag = &brokerLag{}
 				lagging[id] = lag
 			}
+
+			// A replica on a failed disk is out of sync whatever the state of the network.
+			broker := metadata.Brokers[id]
+			if !partition.Offline() && (broker == nil || broker.HasOnlineReplica(&partition)) {
+				links.Add(partition.Leader, id)
+			}
 			lag.partitions.Add(func() string { return check.PartitionName(topic, &partition) })
 			if len(lag.topics) == 0 || lag.topics[len(lag.topics)-1] != topic.Name {
 				lag.topics = append(lag.topics, topic.Name)
 			}
 		}
 	}
-	return lagging
+	return lagging, links
 }
 
 // findThrottledBrokers returns the brokers that are out of sync for a topic with throttled

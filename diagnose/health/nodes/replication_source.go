@@ -9,6 +9,7 @@ import (
 	"github.com/kraftctl/kraftctl/diagnose/check/advice"
 	"github.com/kraftctl/kraftctl/diagnose/check/clusterrules"
 	"github.com/kraftctl/kraftctl/diagnose/check/infer"
+	"github.com/kraftctl/kraftctl/inspect/outage"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -29,12 +30,12 @@ func isReplicationBlocked(p *check.Pass) bool {
 
 // reportUnreachableLeader reports that a partition leader may be unreachable, if all lagging
 // replicas follow that one leader. followers are the running brokers with such replicas.
-func reportUnreachableLeader(p *check.Pass, health *brokerHealth, followers []int32) {
+func reportUnreachableLeader(p *check.Pass, health *brokerHealth, links *outage.BrokenLinks, followers []int32) {
 	metadata := health.metadata
-	leader, found := findCommonLeader(metadata, followers)
-	if !found {
+	if len(links.Leaders) != 1 {
 		return
 	}
+	leader := links.Leaders[0]
 	hasStopped := health.isDown(leader) && !health.states.Node(leader).Fetches
 	if hasStopped || isReplicationBlocked(p) {
 		return
@@ -79,27 +80,6 @@ func unreachableLeaderFinding(
 		Thenf("If the connection fails, correct the firewall, name resolution, or advertised.listeners on broker %d.",
 			leader)
 	return f
-}
-
-// findCommonLeader returns the leader of the partitions in which one of followers is out of
-// sync. found is false unless there is exactly one such leader.
-func findCommonLeader(metadata *image.Image, followers []int32) (leader int32, found bool) {
-	for _, partition := range metadata.Topics.Unsettled() {
-		if partition.Offline() {
-			continue
-		}
-		for _, id := range partition.Replicas {
-			if !infer.IsLagging(&partition, id) || !slices.Contains(followers, id) {
-				continue
-			}
-			if found && partition.Leader != leader {
-				return 0, false
-			}
-			leader = partition.Leader
-			found = true
-		}
-	}
-	return leader, found
 }
 
 // isInSyncFollower reports whether a broker is in sync with any leader other than except.
