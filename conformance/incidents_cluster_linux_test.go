@@ -78,6 +78,7 @@ type recordedCluster struct {
 	random    *rand.Rand
 	recording *incident.Recording
 	producers []*incidentProducer // in the order of recording.Partitions
+	links     brokerLinks
 
 	upcoming []plannedFault // the faults that have not begun
 }
@@ -176,7 +177,12 @@ func (c *recordedCluster) configure(t *testing.T) {
 			n.set(key, incidentSettings[key])
 		}
 		n.set("broker.session.timeout.ms", fmt.Sprint(c.plan.sessionTimeout.Milliseconds()))
-		n.set("advertised.listeners", c.withHostNames(n.property("listeners")))
+		advertised := n.property("listeners")
+		if n.isBroker() && c.plan.interruptsLinks() {
+			relay := fmt.Sprintf("%s:%d", incidentHostName(n.id), c.links.listen(t, n))
+			advertised = strings.Replace(advertised, n.address(), relay, 1)
+		}
+		n.set("advertised.listeners", c.withHostNames(advertised))
 		for _, key := range []string{"controller.quorum.voters", "controller.quorum.bootstrap.servers"} {
 			if value := n.property(key); value != "" {
 				n.set(key, c.withHostNames(value))

@@ -26,6 +26,7 @@ import (
 // the claim of a loss, so that a new rule cannot escape the judge.
 var rulesWithoutLoss = []string{
 	"broker-down", "log-directory-offline", "partition-unavailable", "replicas-not-in-sync",
+	"partition-leader-unreachable",
 }
 
 // A copiedFinding is an error or a warning of doctor.
@@ -175,18 +176,21 @@ func judgePresentFaults(t *testing.T, r *incident.Recording, findings []copiedFi
 	}
 
 	for _, fault := range r.Faults {
+		if fault.Kind == incident.SlowFollower || fault.Kind == incident.BrokenLink {
+			judgePresentLinks(t, r, fault, findings, score)
+			continue
+		}
 		for _, n := range r.Nodes {
 			if !fault.IsPresent || !slices.Contains(fault.Nodes, n.ID) {
 				continue
 			}
-			mention := regexp.MustCompile(fmt.Sprintf(`(broker|node)s? (\d+,? (and )?)*%d\b`, n.ID))
 			rule := "broker-down"
 			if fault.Kind == incident.FailedDirectory || fault.Kind == incident.LostDisk {
 				rule = "log-directory-offline"
 			}
 			isNamed := slices.ContainsFunc(findings, func(f copiedFinding) bool {
 				isAboutFault := f.Rule == rule || f.Rule == "broker-down" // a disk is lost during a restart
-				return isAboutFault && mention.MatchString(f.Message)
+				return isAboutFault && mentions(f.Message, n.ID)
 			})
 			isRecorded := n.HasRole("broker") && runningVoters > voters/2 &&
 				lastCopy-fault.Start > noticeTime.Milliseconds()
@@ -198,6 +202,41 @@ func judgePresentFaults(t *testing.T, r *incident.Recording, findings []copiedFi
 			default:
 				score.invisible++
 			}
+		}
+	}
+}
+
+// mentions reports whether a text names a node.
+func mentions(text string, id int) bool {
+	return regexp.MustCompile(fmt.Sprintf(`(broker|node)s? (\d+,? (and )?)*%d\b`, id)).MatchString(text)
+}
+
+// judgePresentLinks fails unless the first finding leads to the brokers of an interrupted link. It excuses a
+// link over which no producer's records flow.
+func judgePresentLinks(
+	t *testing.T, r *incident.Recording, fault incident.Fault, findings []copiedFinding, score *diagnosisScore,
+) {
+	if !fault.IsPresent {
+		return
+	}
+	if !r.HasStalledAfter(fault.Start, noticeTime) {
+		score.invisible++
+		return
+	}
+	if len(findings) == 0 {
+		t.Errorf("no finding names the present fault %q of the nodes %v", fault.Kind, fault.Nodes)
+		return
+	}
+
+	// If only one of two brokers follows the other, the headline names the follower, and the fix both.
+	first := findings[0]
+	fix := finding.Fix{Options: first.FixOptions}
+	steps := sliceutil.Map(fix.Steps(), func(s finding.Step) string { return s.Text })
+	for _, id := range fault.Nodes {
+		if mentions(first.Message, id) || mentions(strings.Join(steps, "\n"), id) {
+			score.named++
+		} else {
+			t.Errorf("the first finding does not lead to the present fault %q of node %d", fault.Kind, id)
 		}
 	}
 }

@@ -108,11 +108,54 @@ func causeFault(t *testing.T, c *recordedCluster, fault plannedFault) (nodes []*
 	case incident.Reassignment:
 		moveSomeReplicas(t, c)
 		return nil, nil
+	case incident.SlowFollower, incident.BrokenLink:
+		repair = c.links.interrupt(filterOf(fault))
+		c.pause(40, 45) // the leaders need up to 45 s to shrink their ISRs
+		return nodes, repair
+	case incident.LateCrash:
+		crashLateInGap(t, c, nodes[0])
+		return nodes, restart
+	case incident.PowerFailure:
+		c.crash(t, c.nodes...)
+		c.pause(10, 40)
+		return c.nodes, func() {
+			for _, n := range shuffled(c.random, c.nodes) {
+				c.pause(0, 3)
+				c.start(t, n)
+			}
+		}
 	default:
 		nodes = c.nodes
-		stopCluster(t, c)
+		for _, n := range slices.Backward(nodes) { // the brokers stop before the controllers
+			c.shutDown(t, n)
+		}
 		return nodes, restart
 	}
+}
+
+// filterOf returns the links that a fault interrupts.
+func filterOf(fault plannedFault) linkFilter {
+	isStruck := func(id int) bool { return slices.Contains(fault.nodeIDs, id) }
+	switch {
+	case fault.kind == incident.SlowFollower:
+		return func(follower, _ int) bool { return isStruck(follower) }
+	case len(fault.nodeIDs) == 1:
+		return func(follower, leader int) bool { return isStruck(follower) || isStruck(leader) }
+	default:
+		return func(follower, leader int) bool { return isStruck(follower) && isStruck(leader) }
+	}
+}
+
+// crashLateInGap stops a majority of the controllers, and kills a broker shortly before they return.
+func crashLateInGap(t *testing.T, c *recordedCluster, broker *node) {
+	t.Helper()
+	majority := shuffled(c.random, c.controllers)[:len(c.controllers)/2+1]
+	c.crash(t, majority...)
+	c.pause(30, 45)
+	c.crash(t, broker)
+	c.pause(1, 5)
+	c.start(t, majority...)
+	c.pause(8, 10)
 }
 
 // breakDisk replaces a log directory of a broker with a regular file.
@@ -133,18 +176,6 @@ func breakDisk(t *testing.T, c *recordedCluster, n *node) (repair func()) {
 			mustRemoveAll(t, filepath.Join(dir, ".lock"))
 		}
 		c.start(t, n)
-	}
-}
-
-// stopCluster imitates a power failure, or stops the brokers and then the controllers.
-func stopCluster(t *testing.T, c *recordedCluster) {
-	t.Helper()
-	if happens(c.random, 50) {
-		c.crash(t, c.nodes...)
-		return
-	}
-	for _, n := range slices.Backward(c.nodes) {
-		c.shutDown(t, n)
 	}
 }
 

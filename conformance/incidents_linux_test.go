@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"golang.org/x/sync/errgroup"
@@ -92,7 +93,7 @@ func judgeTimelines(t *testing.T, recordings []*incident.Recording) {
 		for _, stall := range score.Missed {
 			fmt.Printf("  not listed: %s\n", stall)
 		}
-		for _, fault := range append(score.Inventions, score.Conflicts...) {
+		for _, fault := range slices.Concat(score.Outside, score.Inventions, score.Conflicts) {
 			t.Errorf("seed %d: %s", r.Seed, fault)
 		}
 		total.Add(score)

@@ -29,6 +29,7 @@ var overlappingFaults = []incident.FaultKind{
 
 var incidentFaults = append([]incident.FaultKind{
 	incident.RollingRestart, incident.UncleanElection, incident.Reassignment, incident.ClusterStop,
+	incident.PowerFailure, incident.SlowFollower, incident.BrokenLink, incident.LateCrash,
 }, overlappingFaults...)
 
 // A plannedFault is one fault of an incident.
@@ -77,8 +78,15 @@ func planIncident(seed int) incidentPlan {
 		return p
 	}
 
+	var kinds []incident.FaultKind
 	for i := range faultsPerIncident {
-		kind := faultKindAt(seed*faultsPerIncident + i)
+		kinds = append(kinds, faultKindAt(seed*faultsPerIncident+i))
+	}
+	if slices.Contains(kinds, incident.LateCrash) {
+		p.shape.combined = false // the brokers must outlive the quorum
+	}
+
+	for _, kind := range kinds {
 		last := len(p.episodes) - 1
 		canOverlap := last >= 0 && len(p.episodes[last]) == 1 &&
 			slices.Contains(overlappingFaults, kind) && slices.Contains(overlappingFaults, p.episodes[last][0].kind)
@@ -108,12 +116,22 @@ func (p *incidentPlan) drawFault(random *rand.Rand, kind incident.FaultKind, tak
 	case incident.Kill, incident.Freeze:
 		fault.nodeIDs = draw(pickOne(random, []string{"broker", "broker", ""}), 1)
 		fault.ownJVM = kind == incident.Freeze || happens(random, 50)
-	case incident.KillAndRestart, incident.ControlledStop, incident.FailedDirectory, incident.LostDisk:
+	case incident.KillAndRestart, incident.ControlledStop, incident.FailedDirectory, incident.LostDisk,
+		incident.SlowFollower, incident.LateCrash:
 		fault.nodeIDs = draw("broker", 1)
+	case incident.BrokenLink:
+		fault.nodeIDs = draw("broker", 1+random.IntN(2))
 	case incident.LostMajority:
 		fault.nodeIDs = draw("controller", p.shape.voters/2+1)
 	}
 	return fault
+}
+
+// interruptsLinks reports whether a fault needs [brokerLinks].
+func (p *incidentPlan) interruptsLinks() bool {
+	return slices.ContainsFunc(slices.Concat(p.episodes...), func(f plannedFault) bool {
+		return f.kind == incident.SlowFollower || f.kind == incident.BrokenLink
+	})
 }
 
 func (p *incidentPlan) String() string {

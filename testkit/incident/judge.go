@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // The limits of the judge, in milliseconds.
@@ -17,22 +19,33 @@ const (
 
 	// writePause is the longest time between two acknowledgments that counts as continuous success.
 	writePause = 1200
+
+	// shortestLongGap is the least time for which a power failure or a late crash stops the quorum.
+	shortestLongGap = 15_000
 )
 
 // The targets, in percent.
 const (
-	minListedStalls   = 90
-	minCoveredTime    = 80
-	maxWrongEstimates = 20
+	minListedStalls = 90
+	minCoveredTime  = 88
 )
 
-// A Score sums up the judgments of recordings. Its times are in partition-milliseconds.
+// A Score sums up the judgments of recordings. Its times are in milliseconds.
 type Score struct {
-	Stalls, ListedStalls          int
-	StalledTime, CoveredTime      int64
-	EstimatedTime, WrongEstimates int64
+	// These fields count the stalls of single partitions that are not invisible.
+	Stalls, ListedStalls     int
+	StalledTime, CoveredTime int64
+
+	// These fields sum up the topics, each with the time in which any of its partitions stalled.
+	Topics                           int
+	RecordedTime, TrueTime, UpToTime int64
+
+	Invisible     int // the stalls that the summary says it cannot show
+	InvisibleTime int64
+	SilentStops   int // the possible stalls in a rolling restart, for which Kafka wrote no controlled shutdown
 
 	Missed     []string // the stalls that no outage overlaps, each with its cause
+	Outside    []string // the topics whose true time is not between the bounds
 	Inventions []string // the claims that the producers or the faults contradict
 	Conflicts  []string // the differences between two readings of the same log
 }
@@ -43,17 +56,25 @@ func (s *Score) Add(other Score) {
 	s.ListedStalls += other.ListedStalls
 	s.StalledTime += other.StalledTime
 	s.CoveredTime += other.CoveredTime
-	s.EstimatedTime += other.EstimatedTime
-	s.WrongEstimates += other.WrongEstimates
+	s.Topics += other.Topics
+	s.RecordedTime += other.RecordedTime
+	s.TrueTime += other.TrueTime
+	s.UpToTime += other.UpToTime
+	s.Invisible += other.Invisible
+	s.InvisibleTime += other.InvisibleTime
+	s.SilentStops += other.SilentStops
 	s.Missed = append(s.Missed, other.Missed...)
+	s.Outside = append(s.Outside, other.Outside...)
 	s.Inventions = append(s.Inventions, other.Inventions...)
 	s.Conflicts = append(s.Conflicts, other.Conflicts...)
 }
 
 func (s *Score) String() string {
-	return fmt.Sprintf("listed %d of %d stalls, covered %d of %d s, writes succeeded in %d of %d estimated s, "+
-		"inventions: %d, conflicts: %d", s.ListedStalls, s.Stalls, s.CoveredTime/1000, s.StalledTime/1000,
-		s.WrongEstimates/1000, s.EstimatedTime/1000, len(s.Inventions), len(s.Conflicts))
+	return fmt.Sprintf("%d of %d topics within bounds (recorded %d s, true %d s, up to %d s), listed %d of %d stalls, "+
+		"covered %d of %d s, invisible: %d stalls of %d s, silent stops: %d, inventions: %d, conflicts: %d",
+		s.Topics-len(s.Outside), s.Topics, s.RecordedTime/1000, s.TrueTime/1000, s.UpToTime/1000,
+		s.ListedStalls, s.Stalls, s.CoveredTime/1000, s.StalledTime/1000, s.Invisible, s.InvisibleTime/1000,
+		s.SilentStops, len(s.Inventions), len(s.Conflicts))
 }
 
 // MissedTargets describes the percentages that s does not reach.
@@ -64,9 +85,6 @@ func (s *Score) MissedTargets() []string {
 	}
 	if s.CoveredTime*100 < s.StalledTime*minCoveredTime {
 		missed = append(missed, fmt.Sprintf("less than %d%% of the stalled time is covered", minCoveredTime))
-	}
-	if s.WrongEstimates*100 > s.EstimatedTime*maxWrongEstimates {
-		missed = append(missed, fmt.Sprintf("writes succeeded in over %d%% of the estimated time", maxWrongEstimates))
 	}
 	return missed
 }
@@ -89,10 +107,10 @@ func Judge(r *Recording, scratch string, run Runner) (Score, error) {
 		return Score{}, err
 	}
 
-	var score Score
+	score := judgeBounds(r, listed)
 	for i := range r.Partitions {
 		p := &r.Partitions[i]
-		score.Add(judgeCoverage(r, p, listed.of(p)))
+		score.Add(judgeRestarts(r, p, listed))
 		score.Inventions = append(score.Inventions, findInventions(r, p, listed.of(p))...)
 		for _, invention := range findInventions(r, p, listedIfPruned.of(p)) {
 			score.Inventions = append(score.Inventions, "without the oldest snapshots: "+invention)
@@ -132,6 +150,14 @@ func union(periods []period) []period {
 	return merged
 }
 
+// lengthOf returns the time that periods cover together.
+func lengthOf(periods []period) (total int64) {
+	for _, p := range union(periods) {
+		total += p.to - p.from
+	}
+	return total
+}
+
 // overlapWithAny returns how much of p the others cover.
 func (p period) overlapWithAny(others []period) (total int64) {
 	for _, other := range union(others) {
@@ -162,52 +188,62 @@ func (r *Recording) pauses(p *Partition, least int64) []period {
 	return pauses
 }
 
-// judgeCoverage measures how well the outages of a partition match its stalls.
-func judgeCoverage(r *Recording, p *Partition, outages []outage) Score {
-	var score Score
-	var listed, estimated []period
-	for _, o := range outages {
-		listed = append(listed, o.period())
-		if o.Estimated {
-			estimated = append(estimated, o.period())
+// HasStalledAfter reports whether any producer stalled for longer than least between a time and the copy.
+func (r *Recording) HasStalledAfter(start int64, least time.Duration) bool {
+	for i := range r.Partitions {
+		for _, pause := range r.pauses(&r.Partitions[i], least.Milliseconds()) {
+			if pause.to > start+least.Milliseconds() {
+				return true
+			}
 		}
 	}
+	return false
+}
 
-	for _, stall := range r.pauses(p, minStall) {
-		covered := stall.overlapWithAny(listed)
-		score.Stalls++
-		score.StalledTime += stall.to - stall.from
-		score.CoveredTime += covered
-		if covered > 0 {
-			score.ListedStalls++
-		} else {
-			score.Missed = append(score.Missed, fmt.Sprintf("%s stalled for %v: %s", p.Name(), stall, r.explain(stall)))
-		}
-	}
-
-	failing := r.pauses(p, writePause)
-	for _, estimate := range union(estimated) {
-		length := estimate.overlap(r.observed())
-		score.EstimatedTime += length
-		score.WrongEstimates += length - estimate.overlapWithAny(failing)
-	}
-	return score
+// faultsDuring returns the faults that can have caused a stall.
+func (r *Recording) faultsDuring(stall period) []Fault {
+	const aftermath = 5000 // a node needs time to start
+	return sliceutil.Filter(r.Faults, func(fault Fault) bool {
+		return stall.overlap(period{from: fault.Start, to: fault.End + aftermath}) > 0
+	})
 }
 
 // explain names the faults during a stall.
 func (r *Recording) explain(stall period) string {
-	const aftermath = 5000 // a node needs time to start
-	var causes []string
-	for _, fault := range r.Faults {
-		if stall.overlap(period{from: fault.Start, to: fault.End + aftermath}) > 0 {
-			causes = append(causes, fmt.Sprint(fault.Kind, " ", fault.Nodes))
-		}
-	}
+	causes := sliceutil.Map(r.faultsDuring(stall), func(f Fault) string { return fmt.Sprint(f.Kind, " ", f.Nodes) })
 	explanation := cmp.Or(strings.Join(causes, " and "), "no fault, so the machine was overloaded")
 	if stall.to == r.observed().to {
 		explanation += ", until the copy"
 	}
 	return explanation
+}
+
+// judgeRestarts checks that a careful rolling restart gives a redundant partition no outage. The exception
+// is a broker that leads nothing: Kafka writes the same records for its stop as for a crash.
+func judgeRestarts(r *Recording, p *Partition, listed *report) Score {
+	var score Score
+	for _, fault := range r.Faults {
+		if fault.Kind != RollingRestart || p.Replicas <= p.MinISR {
+			continue
+		}
+		restart := period{from: fault.Start, to: fault.End}
+		for _, o := range listed.of(p) {
+			// A stall is dated back from the record that ends it.
+			recordedAt := o.period().from
+			if o.IsUpperBound {
+				recordedAt = o.period().to
+			}
+			switch {
+			case !restart.contains(recordedAt):
+			case o.IsUpperBound && o.Cause == "fencing" && !listed.hasShutdown(o.NodeID, restart):
+				score.SilentStops++
+			default:
+				score.Inventions = append(score.Inventions, fmt.Sprintf(
+					"%q for %v, but %s went through a careful rolling restart", o.Text, o.period(), p.Name()))
+			}
+		}
+	}
+	return score
 }
 
 // findInventions returns the claims about a partition that its producer contradicts.
@@ -218,19 +254,11 @@ func findInventions(r *Recording, p *Partition, outages []outage) []string {
 			claim := fmt.Sprintf("%q for %v, but ", o.Text, o.period())
 			inventions = append(inventions, claim+fmt.Sprintf(format, args...))
 		}
-
-		for _, fault := range r.Faults {
-			isRedundant := p.Replicas > p.MinISR
-			isDuring := period{from: fault.Start, to: fault.End}.contains(o.period().from)
-			if fault.Kind == RollingRestart && isRedundant && isDuring {
-				report("%s went through a careful rolling restart", p.Name())
-			}
-		}
-		if o.Estimated {
+		if o.IsUpperBound {
 			continue
 		}
 
-		// A lower bound is true if no write succeeded within it.
+		// Recorded time is true if no write succeeded within it.
 		core := period{from: o.period().from + tolerance, to: o.period().to - tolerance}
 		if i := slices.IndexFunc(p.Acks, func(ack Ack) bool { return core.contains(ack.Time) }); i >= 0 {
 			report("a write to %s succeeded after %d ms", p.Name(), p.Acks[i].Time-o.period().from)
@@ -265,15 +293,24 @@ func (r *Recording) hasFaultWithin(stallStart int64, o outage) bool {
 func judgeQuorum(r *Recording, outages []outage) []string {
 	var inventions []string
 	for _, fault := range r.Faults {
-		if fault.IsPresent || fault.Kind != LostMajority && fault.Kind != ClusterStop {
+		if fault.IsPresent {
 			continue
 		}
 		// A leader keeps writing for some seconds after it has lost its followers.
+		var leaderless int64
+		switch fault.Kind {
+		case LostMajority, ClusterStop:
+			leaderless = fault.End - writePause
+		case PowerFailure, LateCrash: // their controllers return before their end
+			leaderless = fault.Start + shortestLongGap
+		default:
+			continue
+		}
 		isListed := slices.ContainsFunc(outages, func(o outage) bool {
-			return o.Kind == quorumKind && o.period().contains(fault.End-writePause)
+			return o.Kind == quorumKind && o.period().contains(leaderless)
 		})
 		if !isListed {
-			inventions = append(inventions, fmt.Sprintf("no outage of the quorum includes the end of the %s for %v",
+			inventions = append(inventions, fmt.Sprintf("no outage of the quorum includes the %s for %v",
 				fault.Kind, period{from: fault.Start, to: fault.End}))
 		}
 	}

@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 const (
@@ -23,20 +25,44 @@ const (
 // A report is the JSON output of the timeline.
 type report struct {
 	Events []struct {
-		Kind   string
-		Offset int64
-		Time   time.Time
+		Kind    string
+		Offset  int64
+		Time    time.Time
+		NodeIDs []int
 	}
-	Outages []outage
+	Outages     []outage
+	TopicTotals []topicTotal
+}
+
+type topicTotal struct {
+	Topic              string
+	UpToMs, RecordedMs int64
+}
+
+// totalOf returns the total of a topic, which is zero if the topic has had no outage.
+func (r *report) totalOf(topic string) topicTotal {
+	total, _ := sliceutil.Find(r.TopicTotals, func(total topicTotal) bool { return total.Topic == topic })
+	return total
+}
+
+// hasShutdown reports whether a broker has begun a controlled shutdown during a period.
+func (r *report) hasShutdown(broker int, during period) bool {
+	for _, e := range r.Events {
+		if e.Kind == "broker-shutdown" && slices.Contains(e.NodeIDs, broker) && during.contains(e.Time.UnixMilli()) {
+			return true
+		}
+	}
+	return false
 }
 
 type outage struct {
-	Kind, Text, DirectoryID string
-	StartTime               time.Time
-	DurationMs              int64
-	BeganEarlier, Estimated bool
-	NodeID                  int
-	Partitions              []Partition
+	Kind, Text, Cause, DirectoryID string
+	StartTime                      time.Time
+	DurationMs                     int64
+	BeganEarlier                   bool
+	IsUpperBound                   bool `json:"estimated"`
+	NodeID                         int
+	Partitions                     []Partition
 }
 
 func (o *outage) period() period {
@@ -173,7 +199,7 @@ func findConflicts(r *Recording, whole, pruned *copySet) ([]string, error) {
 		return nil, err
 	}
 
-	var conflicts []string
+	conflicts := compareTotals(r, reference)
 	for _, reading := range listReadings(r, reference, whole, pruned) {
 		got, err := reading.copies.read(slices.Concat(unfolded, reading.flags)...)
 		if err != nil {
@@ -239,10 +265,35 @@ func listReadings(r *Recording, reference *report, whole, pruned *copySet) []rea
 	return readings
 }
 
+// compareTotals checks that the totals of each topic are those of its outages, which must not be folded.
+func compareTotals(r *Recording, listed *report) []string {
+	var conflicts []string
+	for _, partitions := range r.topics() {
+		var all, recorded []period
+		for _, p := range partitions {
+			for _, o := range listed.of(&p) {
+				all = append(all, o.period())
+				if !o.IsUpperBound {
+					recorded = append(recorded, o.period())
+				}
+			}
+		}
+
+		// The total includes the time between two outages if one is reported in the second after the other.
+		got := listed.totalOf(partitions[0].Topic)
+		excess := got.UpToMs - lengthOf(all)
+		if got.RecordedMs != lengthOf(recorded) || excess < 0 || excess > 1000 {
+			conflicts = append(conflicts, fmt.Sprintf("the totals are %+v, but the outages last %d ms, of which %d "+
+				"are recorded", got, lengthOf(all), lengthOf(recorded)))
+		}
+	}
+	return conflicts
+}
+
 // compareFormats checks that the text and the page have each outage of the JSON form.
 func compareFormats(copies *copySet) ([]string, error) {
 	listed, jsonErr := copies.read()
-	text, textErr := copies.output("--limit", "0")
+	text, textErr := copies.output("--limit", "0", "--verbose")
 	page, pageErr := copies.output("--html", "-")
 	if err := errors.Join(jsonErr, textErr, pageErr); err != nil {
 		return nil, err

@@ -12,7 +12,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 // The entries of a recording's directory.
@@ -71,6 +74,10 @@ const (
 	UncleanElection FaultKind = "unclean election"
 	Reassignment    FaultKind = "reassignment"
 	ClusterStop     FaultKind = "stop of the whole cluster"
+	PowerFailure    FaultKind = "power failure"
+	SlowFollower    FaultKind = "slow follower"
+	BrokenLink      FaultKind = "broken link" // between two brokers, or between one and all others
+	LateCrash       FaultKind = "crash late in a gap of the quorum"
 )
 
 // A Fault lasts from before its first action until after its repair has begun.
@@ -127,6 +134,19 @@ func (r *Recording) Save() error {
 		return err
 	}
 	return os.WriteFile(filepath.Join(r.Dir, File), append(data, '\n'), 0o644)
+}
+
+// topics returns the partitions of each topic.
+func (r *Recording) topics() [][]Partition {
+	return sliceutil.GroupBy(r.Partitions, func(p Partition) string { return p.Topic })
+}
+
+// setting returns the value of a numeric key that all nodes set.
+func (r *Recording) setting(key string) int64 {
+	_, rest, _ := strings.Cut(r.Nodes[0].Config, "\n"+key+"=")
+	value, _, _ := strings.Cut(rest, "\n")
+	number, _ := strconv.ParseInt(value, 10, 64) // without the key, the judge excuses no pause
+	return number
 }
 
 // DiskPath returns the path of the copy of one of [Node.Disks].
