@@ -229,7 +229,7 @@ func (o *observer) followOlder(c *early.PartitionChange) {
 	}
 
 	if departed := update.Departed; departed != unknownNode {
-		leader := int32(unknownNode)
+		leader := unknownNode
 		if before.Known.Has(early.Leader) {
 			leader = before.Leader
 		}
