@@ -7,7 +7,7 @@ const (
 	// MaxListed is the number of incidents, and of the outages of one kind, that a [Report] can list.
 	MaxListed = 10_000
 
-	maxListedSize = 1_000_000 // the partitions or topics of all entries together
+	defaultSizeLimit = 1_000_000 // see [Options.SizeLimit]
 )
 
 // A period is an outage or an incident.
@@ -19,7 +19,8 @@ type period[T any] interface {
 
 // A longest keeps the longest periods, and counts all.
 type longest[T period[T]] struct {
-	limit int // of kept
+	limit, sizeLimit int // of kept
+
 	kept  []T
 	size  int // of kept
 	total int
@@ -37,7 +38,7 @@ func (l *longest[T]) add(p T) bool {
 	l.size += p.size()
 
 	// Dropping many at once keeps the cost of each period low.
-	if len(l.kept) > 2*l.limit || l.size > 2*maxListedSize {
+	if len(l.kept) > 2*l.limit || l.size > 2*l.sizeLimit {
 		l.trim()
 	}
 	return true
@@ -48,7 +49,7 @@ func (l *longest[T]) trim() {
 	slices.SortFunc(l.kept, T.compare)
 	l.size = 0
 	for i, p := range l.kept {
-		if i > 0 && (i == l.limit || l.size+p.size() > maxListedSize) {
+		if i > 0 && (i == l.limit || l.size+p.size() > l.sizeLimit) {
 			l.longestDropped = p
 			l.kept = slices.Delete(l.kept, i, len(l.kept))
 			return

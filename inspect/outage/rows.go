@@ -70,7 +70,7 @@ func newRowBuilder(opts Options) rowBuilder {
 		latestGrowing: map[ending]growingOutage[ending]{},
 	}
 	for _, kind := range opts.Kinds {
-		b.complete[kind] = &longest[*Outage]{limit: opts.Limit}
+		b.complete[kind] = &longest[*Outage]{limit: opts.Limit, sizeLimit: opts.SizeLimit}
 	}
 	return b
 }

@@ -19,6 +19,9 @@ type Options struct {
 
 	// Limit is the number of incidents, and of the outages of each kind, to keep. 0 means MaxListed.
 	Limit int
+	// SizeLimit is the number of partitions or topics that the entries of one such list can have together.
+	// 0 means one million.
+	SizeLimit int
 }
 
 // A PartitionUpdate is the state of a partition from a position on.
@@ -80,6 +83,7 @@ type Tracker struct {
 // NewTracker returns a tracker that does not follow the records yet.
 func NewTracker(opts Options) *Tracker {
 	opts.Limit = cmp.Or(opts.Limit, MaxListed)
+	opts.SizeLimit = cmp.Or(opts.SizeLimit, defaultSizeLimit)
 	t := &Tracker{
 		lastOffset:  -1,
 		partitions:  openPartitions{topics: map[metadata.UUID]*openTopic{}},
@@ -89,7 +93,7 @@ func NewTracker(opts Options) *Tracker {
 		rows:        newRowBuilder(opts),
 		ledger:      ledger{accounts: topicAccounts{byName: map[string]*topicAccount{}}},
 	}
-	t.ledger.incidents.limit = opts.Limit
+	t.ledger.incidents = longest[*Incident]{limit: opts.Limit, sizeLimit: opts.SizeLimit}
 	t.session, t.lag = newWindows(opts.Timeouts)
 	return t
 }

@@ -9,6 +9,10 @@ import (
 // maxHealthSamples limits the number of samples, to keep the page responsive.
 const maxHealthSamples = 20_000
 
+// maxChartedPartitions is the [outage.Options.SizeLimit] for the chart. A list can omit its shortest
+// outages, but a chart without them shows a topic as healthy, so it is worth more memory.
+const maxChartedPartitions = 5_000_000
+
 // A Fence is a period in which a broker was fenced.
 type Fence struct {
 	Broker int32 `json:"id"`
