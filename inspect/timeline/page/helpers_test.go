@@ -49,6 +49,12 @@ func quorumLog(t *testing.T) *metalog.Log {
 	return lab.Logs(t, corpusDir, "quorum-3c2b", "4.3.1")["controller1"]
 }
 
+// incidentLog returns the log of a real cluster with 12 incidents; see testdata/ORIGIN.md.
+func incidentLog(t *testing.T) *metalog.Log {
+	t.Helper()
+	return lab.Logs(t, "testdata", "twelve-incidents", "4.4.0")["controller"]
+}
+
 // renderPage returns the HTML page for events.
 func renderPage(t *testing.T, events *eventLog) string {
 	t.Helper()

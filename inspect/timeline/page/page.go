@@ -1,12 +1,16 @@
-// Package page writes a timeline, a report such as that of doctor, or both as an interactive HTML page.
-// The page is one file that loads nothing else.
+// Package page writes a timeline, a report such as that of doctor, or both as an HTML document for a
+// post-mortem. The page is one file that loads nothing else.
+//
+// The templates in assets/ write what can be read without scripts: the report, the summary and the
+// incidents. The scripts add the chart and the events, which depend on the period and the filters in the
+// page's address. They use no library, because the chart libraries for Go load their scripts over the
+// network or add megabytes, and none of them supports lanes.
 package page
 
 import (
 	"bufio"
 	"cmp"
-	_ "embed"
-	"encoding/json"
+	"embed"
 	"fmt"
 	"html/template"
 	"io"
@@ -14,44 +18,18 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/outage"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
-	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// The page draws its chart on a canvas without a library. The chart libraries for Go load
-// their scripts over the network or add megabytes, and none of them supports lanes.
-var (
-	//go:embed page.html
-	pageHTML string
-	//go:embed page.js
-	pageScript string
-	//go:embed page_lanes.js
-	lanesScript string
-)
+//go:embed assets
+var assets embed.FS
+
+// timelineScripts share one scope, and run in this order after the data.
+var timelineScripts = []string{
+	"data.js", "view.js", "search.js", "scale.js", "lanes.js", "chart.js", "lists.js", "main.js",
+}
 
 const outputBufferSize = 64 << 10
-
-// pageData is the DATA constant of the page's script.
-type pageData struct {
-	Kinds       []timeline.Kind    `json:"kinds"`
-	Controllers []int32            `json:"controllers"`
-	Brokers     []int32            `json:"brokers"`
-	Copies      []string           `json:"copies"`
-	Histories   []timeline.History `json:"histories"`
-	Owners      []string           `json:"owners"` // the nodes of each history
-	Terms       []timeline.Term    `json:"terms"`
-	Health      []timeline.Health  `json:"health"`
-	Fenced      []*timeline.Fence  `json:"fenced"`
-	Outages     []pageOutage       `json:"outages"`
-	Topics      []string           `json:"topics"` // events refer to topics by their index in this list
-	Start       int                `json:"start"`  // the index of the event at which the table opens, or -1
-}
-
-// A pageOutage is a row in the table of outages.
-type pageOutage struct {
-	Cells []string `json:"cells"`
-	Event []any    `json:"event"` // the outage in the form of an event, for the filters
-}
 
 // pageText is the data of the page's template. Either of Incident and Timeline may be nil.
 type pageText struct {
@@ -59,23 +37,24 @@ type pageText struct {
 	Timeline *timelineText
 }
 
-// timelineText is what the page states about a [timeline.Timeline] outside its script.
+// timelineText is what the page states about a [timeline.Timeline] outside its scripts.
 type timelineText struct {
 	ClusterID string
 	Copies    []string
-	Histories []timeline.History
 	Notes     []string
+	Summary   *summaryText
 
-	Summary        *timeline.Summary
+	ChartNotes     []string
 	OutageTitle    string // empty if there are no outages
 	OutageHeadings []string
 }
 
-// A Page is an interactive HTML page that needs neither the network nor other files.
+// A Page is an HTML page that needs neither the network nor other files.
 type Page struct {
 	text     pageText
 	timeline *timeline.Timeline // nil if the page shows only an incident
 	rows     []*tableRow
+	topics   *topicTable
 }
 
 // New reads the log and returns a page that shows incident, followed by the timeline t, either
@@ -98,7 +77,8 @@ func New(t *timeline.Timeline, incident *Incident) (*Page, error) {
 		}
 	}
 
-	page.text.Timeline = newText(t)
+	page.topics = newTopicTable(t.Outages().Topics)
+	page.text.Timeline = newText(t, page.rows, page.topics)
 	if grouper.bucketMinutes > 0 {
 		page.text.Timeline.Notes = append(page.text.Timeline.Notes, grouper.note())
 	}
@@ -106,12 +86,29 @@ func New(t *timeline.Timeline, incident *Incident) (*Page, error) {
 }
 
 // newText returns the text of the page. Call it after the events have been read.
-func newText(t *timeline.Timeline) *timelineText {
-	page := &timelineText{ClusterID: t.ClusterID, Copies: t.Copies, Histories: t.Histories, Notes: t.AllNotes()}
-	page.Summary = t.Summary()
-	if report := t.Outages(); report.OutageCount > 0 {
-		page.OutageTitle = timeline.OutageTitle(len(report.Outages(outage.MaxListed)), report.OutageCount)
+func newText(t *timeline.Timeline, rows []*tableRow, topics *topicTable) *timelineText {
+	page := &timelineText{
+		ClusterID: t.ClusterID,
+		Copies:    t.Copies,
+		Notes:     t.AllNotes(),
+		Summary:   newSummary(t, rows, topics),
+	}
+
+	report := t.Outages()
+	listed := len(report.Outages(outage.MaxListed))
+	if report.OutageCount > 0 {
+		page.OutageTitle = timeline.OutageTitle(listed, report.OutageCount)
 		page.OutageHeadings = timeline.OutageHeadings
+	}
+	if omitted := report.OutageCount - listed; omitted > 0 {
+		note := fmt.Sprintf("The chart lacks %s, which the summary includes. "+
+			"To see every outage, select a shorter period with --from and --to.", text.Count(omitted, "shorter outage"))
+		page.ChartNotes = append(page.ChartNotes, note)
+	}
+	if len(t.Histories) > 1 {
+		note := fmt.Sprintf("The outages, and the bars of brokers and topics, are from the log of %s.",
+			label(t, t.Histories[0].Copies))
+		page.ChartNotes = append(page.ChartNotes, note)
 	}
 	return page
 }
@@ -120,15 +117,30 @@ func newText(t *timeline.Timeline) *timelineText {
 func (p *Page) WriteHTML(w io.Writer) error {
 	// The template escapes markup. Control characters, which can reorder text, are escaped here.
 	out := bufio.NewWriterSize(w, outputBufferSize)
-	if err := p.parseTemplate().Execute(out, text.Escaped(p.text)); err != nil {
+	if err := p.parseTemplates().Execute(out, text.Escaped(p.text)); err != nil {
 		return err
 	}
-	if t := p.timeline; t != nil {
-		if err := writeScript(out, t, p.rows, p.findStart()); err != nil {
+
+	// out retains the first write error, so Flush reports those of the Fprint calls.
+	fmt.Fprint(out, "<script>\n\"use strict\";\n")
+	var scripts []string
+	if p.text.Incident != nil {
+		scripts = append(scripts, "copy.js")
+	}
+	if p.timeline != nil {
+		if err := writeData(out, p.timeline, p.rows, p.topics); err != nil {
 			return err
 		}
+		scripts = append(scripts, timelineScripts...)
 	}
-	fmt.Fprint(out, "</body>\n</html>\n")
+	for _, name := range scripts {
+		code, err := assets.ReadFile("assets/" + name)
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(out, "%s", code)
+	}
+	fmt.Fprint(out, "</script>\n</body>\n</html>\n")
 	return out.Flush()
 }
 
@@ -148,83 +160,13 @@ func readEvents(t *timeline.Timeline) (*eventGrouper, error) {
 	return grouper, nil
 }
 
-// parseTemplate returns the template of everything that precedes the script.
-func (p *Page) parseTemplate() *template.Template {
+// parseTemplates returns the template of everything that precedes the scripts.
+func (p *Page) parseTemplates() *template.Template {
 	t := cmp.Or(p.timeline, &timeline.Timeline{})
 	funcs := template.FuncMap{
 		"list":  func(copies []string) string { return strings.Join(copies, ", ") },
 		"short": newPathShortener(t.Copies).Replace,
 		"label": func(copies []string) string { return label(t, copies) },
 	}
-	return template.Must(template.New("page").Funcs(funcs).Parse(pageHTML))
-}
-
-// writeScript writes the data and code of the page, whose table opens at rows[start]. The data
-// is safe inside a script element because encoding/json escapes '<', '>' and '&'.
-func writeScript(out *bufio.Writer, t *timeline.Timeline, rows []*tableRow, start int) error {
-	topics := topicList{names: []string{}, indexes: map[string]int{}}
-
-	// out retains the first write error, so the last write reports those of the Fprint calls.
-	encoder := json.NewEncoder(out)
-	fmt.Fprint(out, "<script>\n\"use strict\";\nconst EVENTS = [\n")
-	for _, row := range rows {
-		if err := encoder.Encode(row.cells(&topics, t.Copies)); err != nil {
-			return err
-		}
-		fmt.Fprint(out, ",")
-	}
-
-	outageRows := sliceutil.Map(t.Outages().Outages(outage.MaxListed), func(o *outage.Outage) pageOutage {
-		cells := timeline.OutageCells(o)
-		row := outageRow(o, cells[len(cells)-1])
-		return pageOutage{Cells: sliceutil.Map(cells, text.Escape), Event: row.cells(&topics, nil)}
-	})
-
-	controllers, brokers := collectNodes(rows)
-	escapedLabel := func(names ...string) string { return text.Escape(label(t, names)) }
-	chart := t.Chart()
-
-	// The script expects empty lists to be [], not null.
-	data := pageData{
-		Kinds:       timeline.Kinds(),
-		Controllers: append([]int32{}, controllers...),
-		Brokers:     append([]int32{}, brokers...),
-		Copies:      sliceutil.Map(t.Copies, func(name string) string { return escapedLabel(name) }),
-		Owners:      sliceutil.Map(t.Histories, func(h timeline.History) string { return escapedLabel(h.Copies...) }),
-		Histories:   append([]timeline.History{}, t.Histories...),
-		Terms:       append([]timeline.Term{}, chart.Terms...),
-		Health:      append([]timeline.Health{}, chart.Health...),
-		Fenced:      append([]*timeline.Fence{}, chart.Fences...),
-		Outages:     append([]pageOutage{}, outageRows...),
-		Topics:      topics.names,
-		Start:       start,
-	}
-
-	fmt.Fprint(out, "];\nconst DATA = ")
-	if err := encoder.Encode(data); err != nil {
-		return err
-	}
-	_, err := out.WriteString(lanesScript + pageScript + "</script>\n")
-	return err
-}
-
-// collectNodes returns the sorted IDs of the controllers and brokers that rows mention.
-func collectNodes(rows []*tableRow) (controllers, brokers []int32) {
-	isController := map[int32]bool{}
-	isBroker := map[int32]bool{}
-	for _, row := range rows {
-		if row.controller >= 0 {
-			isController[row.controller] = true
-		}
-
-		for _, id := range row.nodes {
-			switch {
-			case row.kind.ConcernsControllers():
-				isController[id] = true
-			case row.kind.ConcernsBrokers():
-				isBroker[id] = true
-			}
-		}
-	}
-	return sliceutil.SortedKeys(isController), sliceutil.SortedKeys(isBroker)
+	return template.Must(template.New("page.html").Funcs(funcs).ParseFS(assets, "assets/*.html", "assets/page.css"))
 }

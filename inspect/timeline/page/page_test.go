@@ -75,3 +75,14 @@ func TestPageHasTheSummaryAndItsLimits(t *testing.T) {
 	html = renderPage(t, readEvents(t, timeline.DefaultOptions(), node.Log(t)))
 	checkContains(t, html, "the log does not show min.insync.replicas for topic a")
 }
+
+// TestPageHasTheIncidentsWithoutScripts checks the part that remains if a ticket system blocks scripts.
+func TestPageHasTheIncidentsWithoutScripts(t *testing.T) {
+	html := renderPage(t, readEvents(t, timeline.DefaultOptions(), incidentLog(t)))
+	html, _, _ = strings.Cut(html, "<script>")
+	checkContains(t, html,
+		`<a href="#event=3498-leader-unclean">60 unclean elections at 2027-01-09T23:47:10Z; topic records may be lost`,
+		"The longest incident (2027-01-09T23:43:45Z, up to 3m39s)",
+		"<td>no quorum leader for up to 1m13s; broker 5 was fenced</td>",
+	)
+}

@@ -12,7 +12,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 )
 
-// A tableRow is a row in the HTML page's table of events. It represents one [timeline.Event], whose fields
+// A tableRow is a row in the page's list of events. It represents one [timeline.Event], whose fields
 // it shares, or a group of similar events. All rows stay in memory until the page is written.
 type tableRow struct {
 	offset, lastOffset int64
@@ -98,32 +98,24 @@ func appendMissing[E comparable](list, items []E, limit int) []E {
 	return list
 }
 
-// A topicList numbers the distinct topics of rows in order of appearance.
-type topicList struct {
-	names   []string // escaped
-	indexes map[string]int
-}
-
-// indexOf returns the index of a topic in l.names, and adds the topic if it is new.
-func (l *topicList) indexOf(name string) int {
-	index, exists := l.indexes[name]
-	if !exists {
-		index = len(l.names)
-		l.indexes[name] = index
-		l.names = append(l.names, text.Escape(name))
+// id returns the name of r in an address, such as "3498-leader-unclean". r must be the first row with its
+// offset, kind and history; the script numbers the others.
+func (r *tableRow) id() string {
+	id := fmt.Sprintf("%d-%s", r.offset, r.kind)
+	if r.history > 0 {
+		id += fmt.Sprint("-h", r.history)
 	}
-	return index
+	return id
 }
 
 // cells returns the row as an array, which takes a third of the space of a JSON object. The order
-// of the elements must match the index constants in the page's script. New topics are added to topics.
-func (r *tableRow) cells(topics *topicList, allCopies []string) []any {
+// of the elements must match the index constants in data.js. The row's set is added to topics.
+func (r *tableRow) cells(topics *topicTable, allCopies []string) []any {
 	copies := sliceutil.Map(r.copies, func(name string) int { return slices.Index(allCopies, name) })
 
 	description := r.text
-	eventCount := 1 + r.absorbed
-	if eventCount > 1 {
-		description = fmt.Sprintf("%s grouped; the first is: %s", text.Count(eventCount, "event"), r.text)
+	if r.absorbed > 0 {
+		description = fmt.Sprintf("%s grouped; the first is: %s", text.Count(1+r.absorbed, "event"), r.text)
 	}
 
 	return []any{
@@ -136,17 +128,15 @@ func (r *tableRow) cells(topics *topicList, allCopies []string) []any {
 		slices.Index(timeline.Kinds(), r.kind),
 		text.Escape(description),
 		append([]int32{}, r.nodes...),
-		sliceutil.Map(r.topics, topics.indexOf),
+		topics.addSet(r.topics, r.partitionRanges()),
 		copies,
 		r.history,
-		r.partitionRanges(),
 		r.level,
-		eventCount,
 	}
 }
 
 // partitionRanges returns the partition IDs of each topic of r, such as "0-11,14", for the
-// search on the page. The result is empty, but not nil, if r has no list of partitions.
+// search on the page. The result is empty if r has no list of partitions.
 func (r *tableRow) partitionRanges() []string {
 	const anyPartition = "*"
 
@@ -154,5 +144,5 @@ func (r *tableRow) partitionRanges() []string {
 		// Grouping has discarded the partition IDs.
 		return slices.Repeat([]string{anyPartition}, len(r.topics))
 	}
-	return append([]string{}, strings.Fields(r.ranges)...)
+	return strings.Fields(r.ranges)
 }

@@ -148,17 +148,27 @@ func findingSection(diagnosis *health.Diagnosis) page.Section {
 		section.Blocks = append(section.Blocks, block)
 	}
 
-	if suggestion := formatTimeline(diagnosis); suggestion != "" {
-		section.Blocks = append(section.Blocks, page.Block{Lines: splitLines(suggestion)})
+	if !diagnosis.Timeline.IsZero() {
+		suggestion := page.Block{Lines: []string{introduceTimeline(diagnosis)}, Command: diagnosis.Timeline}
+		section.Blocks = append(section.Blocks, suggestion)
 	}
 	if len(diagnosis.NotChecked) > 0 {
 		section.Blocks = append(section.Blocks, page.Block{
 			Heading:     text.Count(len(diagnosis.NotChecked), "check") + " could not run",
-			Lines:       splitLines(renderer.NotChecked(diagnosis.NotChecked)),
+			Parts:       skippedBlocks(renderer, diagnosis.NotChecked),
 			IsCollapsed: diagnosis.Problems() > 0, // otherwise, they limit what the verdict means
 		})
 	}
 	return section
+}
+
+// skippedBlocks returns a block for each skipped check, so that the commands of its fix can be copied.
+func skippedBlocks(renderer output.Renderer, notChecked []finding.Skipped) []page.Block {
+	return sliceutil.Map(notChecked, func(skipped finding.Skipped) page.Block {
+		withoutFix := skipped
+		withoutFix.Fix = finding.Fix{}
+		return page.Block{Lines: splitLines(renderer.NotChecked([]finding.Skipped{withoutFix})), Fix: skipped.Fix}
+	})
 }
 
 // nodeSection shows the overview of "kraftctl status", with a row for every node.

@@ -80,10 +80,18 @@ func formatTimeline(diagnosis *health.Diagnosis) string {
 	case diagnosis.Timeline.IsZero():
 		return ""
 	case !diagnosis.HasFault():
-		return "If clients fail, see what changed: " + command + "\n"
+		return introduceTimeline(diagnosis) + " " + command + "\n"
 	default:
-		return "To see what happened before the fault, run:\n  " + command + "\n\n"
+		return introduceTimeline(diagnosis) + "\n  " + command + "\n\n"
 	}
+}
+
+// introduceTimeline returns the words that precede the timeline command.
+func introduceTimeline(diagnosis *health.Diagnosis) string {
+	if diagnosis.HasFault() {
+		return "To see what happened before the fault, run:"
+	}
+	return "If clients fail, see what changed:"
 }
 
 // formatNotChecked explains the skipped checks that matter, and summarizes the others.
