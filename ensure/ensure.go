@@ -128,7 +128,7 @@ func (r *Request) attempt(ctx context.Context) (Result, error) {
 	}
 
 	report, decision := r.awaitDecision(ctx, cluster)
-	if len(decision.AwaitedBrokers) > 0 && ctx.Err() != nil {
+	if len(decision.Blockers) == 0 && ctx.Err() != nil {
 		return Result{}, ctx.Err() // a wait that was cut short must not allow the start
 	}
 	return r.applyDecision(ctx, cluster, formatting, decision, report.NotChecked)

@@ -26,10 +26,13 @@ func (r *Request) awaitDecision(ctx context.Context, cluster *facts.Cluster) (*c
 		ondisk.ReadSkippedReplicas(node)
 	}
 
+	r.awaitLeader(ctx, cluster, r.policy(cluster, marker))
+
 	controllers := quorum.ControllerOptions(node.Settings())
 	online.CompareOwnHistory(cluster, r.Env.Connector)
 	online.ReadLaterRecords(cluster, r.Env.Connector, controllers)
 	online.QueryStalledReplicas(cluster, r.Env.Connector)
+	online.QueryBrokersOfOnlyController(cluster, r.Env.Connector)
 	report := check.Run(cluster, start.NodeChecks())
 	if !report.NeedsControllers {
 		return report, start.DecideStart(cluster, report, r.policy(cluster, marker))
@@ -161,5 +164,6 @@ func (r *Request) noteWaitingForReplicas(nodeTitle string, brokers []int32) {
 	r.Env.Notes.Note(
 		fmt.Sprintf("%s has lost unflushed records that %s may have", nodeTitle, text.Nodes("broker", brokers)),
 		fmt.Sprintf("Waiting up to %s to compare the replicas. If they cannot be compared, %s may start.",
-			replicaTimeout, nodeTitle))
+			replicaTimeout, nodeTitle),
+		"If those brokers have lost records too, as after a power failure of all hosts, each waits for the full time.")
 }

@@ -342,6 +342,7 @@ func (c *collector) examineClusters() {
 			continue
 		}
 		online.QueryOtherControllers(cluster.Facts, c.Connector, cluster.Logs)
+		online.QueryBrokersOfOnlyController(cluster.Facts, c.Connector)
 		if c.needs.Kinds.Has(facts.KindRecentChanges) {
 			online.ReadChangesBeforeStart(cluster.Facts, c.Connector, cluster.Logs)
 		}

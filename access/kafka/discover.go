@@ -82,6 +82,25 @@ func (l *leader) discoverPromptly(ctx context.Context, limit time.Duration) erro
 	return err
 }
 
+// LacksLeader reports whether no controller answers within limit as a leader that serves the log. It is false
+// after a failure that waiting cannot cure, such as unusable settings or a rejected login.
+func (c *Cluster) LacksLeader(ctx context.Context, limit time.Duration) bool {
+	if c.Unusable() != nil {
+		return false
+	}
+	l := leader{cluster: c}
+	err := l.discoverPromptly(ctx, limit)
+	if err != nil {
+		return !IsClientError(err) && !IsDeclined(err) && RejectionOf(err) == nil
+	}
+
+	// A new leader serves nothing until it has committed a record.
+	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
+	defer cancel()
+	state, _, err := c.fetchState(ctx, l.server, l.epoch)
+	return err != nil || state.ErrorCode != 0 || state.HighWatermark < 0
+}
+
 // lostLeaderError replaces a [BrokerOnlyError] about a broker that has led to the log before, so that
 // the address is not the problem.
 func lostLeaderError(err error) error {

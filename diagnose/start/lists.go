@@ -36,6 +36,7 @@ var ownFileChecks = check.List{
 	metadatalog.IsSupportedCheck,
 	metadatalog.IsIntactCheck,
 	metadatalog.OnlyCopyCheck,
+	metadatalog.NewerBrokerCheck,
 	metadatalog.SnapshotCheck,
 
 	// The listeners. Kafka validates the TLS settings before it opens a key store.

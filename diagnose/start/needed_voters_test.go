@@ -23,7 +23,7 @@ import (
 
 // TestNoReportStopsANeededVoter takes each voter of each scenario and recorded start down in turn, and
 // passes every subset of the nodes' files. No fix of doctor may then stop or restart one of the
-// remaining voters. preflight and ensure do not collect the state of the voters.
+// remaining voters, unless its next step starts the missing one. preflight and ensure do not collect the state of the voters.
 func TestNoReportStopsANeededVoter(t *testing.T) {
 	paths, err := filepath.Glob("../check/testdata/scenarios/*.txtar")
 	if err != nil || len(paths) == 0 {
@@ -81,8 +81,10 @@ func checkEverySubset(t *testing.T, state string, cluster *facts.Cluster) {
 		for _, f := range health.Diagnose([]*facts.Cluster{passed}).Findings {
 			isExempt := slices.Contains(wrongHistoryRules, f.Rule)
 			isForbidden = isForbidden || isExempt || f.Prohibits(stopNeeded)
-			for _, step := range f.Steps() {
-				if !isExempt && (finding.Prohibition{Action: stopNeeded}).Forbids(step.Action) {
+			steps := f.Steps()
+			for i, step := range steps {
+				isSwap := i+1 < len(steps) && swapsVoters(leader.Status.Value, step, steps[i+1])
+				if !isExempt && !isSwap && (finding.Prohibition{Action: stopNeeded}).Forbids(step.Action) {
 					t.Errorf("%s, files %v: %s stops a needed voter: %s", state, files, f.Rule, step.Text)
 				}
 				if hasUndeclaredStop(step) {
@@ -96,6 +98,15 @@ func checkEverySubset(t *testing.T, state string, cluster *facts.Cluster) {
 			t.Errorf("%s, files %v: no finding forbids stopping %v", state, files, stopNeeded.NodeIDs)
 		}
 	}
+}
+
+// swapsVoters reports whether two steps stop one voter, and start one that is down.
+func swapsVoters(status *quorum.Status, stop, start finding.Step) bool {
+	if len(stop.Action.NodeIDs) != 1 || start.Action.Verb != finding.VerbStart || len(start.Action.NodeIDs) != 1 {
+		return false
+	}
+	id := start.Action.NodeIDs[0]
+	return status.Voter(id) != nil && !slices.Contains(status.CaughtUpVoterIDs(), id)
 }
 
 // wrongHistoryRules report that the running quorum may have the wrong history, or that the disks which

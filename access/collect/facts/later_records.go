@@ -1,6 +1,8 @@
 package facts
 
 import (
+	"time"
+
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/inspect/revival"
 )
@@ -17,4 +19,8 @@ type LaterRecords struct {
 	// UnfencedEpoch is the highest broker epoch with which the broker was unfenced, or 0. A snapshot does
 	// not show whether a fenced broker ever was, so a registration in it counts if the own log lacks it.
 	UnfencedEpoch int64 `json:"unfencedEpoch,omitempty"`
+
+	// MissedTime is a lower bound for how long the broker remained unfenced after the end of its own log.
+	// After a crash, that is about one session timeout.
+	MissedTime time.Duration `json:"missedTime,omitempty"`
 }

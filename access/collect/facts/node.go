@@ -80,6 +80,10 @@ type Node struct {
 	// limited to the partitions for which a running broker reports that Kafka will elect this one.
 	StalledReplicas StalledReplicas `json:"stalledReplicas,omitempty"`
 
+	// NewerBroker is collected for the only controller if it is about to start. It is nil unless a running
+	// broker has metadata that the controller's log lacks.
+	NewerBroker *NewerBroker `json:"newerBroker,omitempty"`
+
 	// KeptTopicConfigs is the result of [revival.InRunningBroker]. It is collected for a running broker.
 	KeptTopicConfigs Fact[map[string]map[string]string] `json:"keptTopicConfigs,omitzero"`
 

@@ -132,6 +132,16 @@ func classifyQueryError(err error) facts.Cause {
 // promptTimeout limits a query that delays a start that is probably routine.
 const promptTimeout = 2 * time.Second
 
+// LacksLeader applies [kafka.Cluster.LacksLeader] to the controllers in a node's configuration.
+func LacksLeader(ctx context.Context, connector Connector, settings *config.Node) bool {
+	cluster, err := connector.Connect(quorum.ControllerOptions(settings))
+	if err != nil {
+		return false // the settings are unusable
+	}
+	defer cluster.Close()
+	return cluster.LacksLeader(ctx, promptTimeout)
+}
+
 // FindCluster applies [quorum.FindCluster] to the controllers in a node's configuration, if one of them
 // promptly accepts a connection.
 func FindCluster(connector Connector, settings *config.Node, clusterID string) (isFound bool, err error) {

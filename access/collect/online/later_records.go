@@ -59,6 +59,7 @@ func readLaterRecords(connector Connector, options kafka.Options, n *facts.Node)
 		topicNames:    map[metadata.UUID]string{},
 		configs:       revival.NewTracker(),
 		deletedTopics: map[metadata.UUID]bool{},
+		missed:        newMissedTimer(n.Settings().NodeID, own),
 	}
 
 	err := kafka.ErrSendsSnapshot
@@ -74,6 +75,7 @@ func readLaterRecords(connector Connector, options kafka.Options, n *facts.Node)
 		RevivedTopicConfigs: s.configs.Revived(),
 		DeletedTopics:       s.deletedTopics,
 		UnfencedEpoch:       s.unfencedEpoch,
+		MissedTime:          s.missed.total,
 	}, err
 }
 
@@ -88,6 +90,7 @@ type laterScanner struct {
 	configs       *revival.Tracker
 	deletedTopics map[metadata.UUID]bool
 	unfencedEpoch int64
+	missed        missedTimer
 }
 
 // readRecords reads the records after the end of the broker's log.
@@ -106,7 +109,7 @@ func (s *laterScanner) readState(log *metalog.Log) error {
 	snapshot, _ := log.SnapshotBefore(metalog.End)
 	span := metalog.Since(snapshot.Offset)
 	span.Skip = metadata.IsValidPartitionRecord
-	for r, err := range log.Records(span, metalog.SkipNoOps()) {
+	for r, err := range log.Records(span, metalog.AllNoOps()) {
 		_, isUndecodable := errors.AsType[*metalog.Damage](err) // the batches were validated when they were fetched
 		_, isUnknown := errors.AsType[*metalog.UnknownError](err)
 		switch {
@@ -122,9 +125,10 @@ func (s *laterScanner) readState(log *metalog.Log) error {
 func (s *laterScanner) apply(r *metalog.Record) {
 	s.configs.Apply(r)
 	s.followTopics(r.Record)
+	s.missed.apply(r)
 
-	if broker, epoch, isUnfenced := unfencedBy(r.Record); isUnfenced && broker == s.broker {
-		s.unfencedEpoch = max(s.unfencedEpoch, epoch)
+	if change, found := fencingOf(r.Record); found && change.broker == s.broker && !change.isFenced {
+		s.unfencedEpoch = max(s.unfencedEpoch, change.epoch)
 	}
 
 	// A start that fails after the registration usually still fetches that record.
@@ -149,22 +153,6 @@ func (s *laterScanner) followTopics(record metadata.Record) {
 		} else if name, isKnown := s.topicNames[record.TopicId]; isKnown {
 			s.configs.NoteDeletion(name)
 		}
-	}
-}
-
-// unfencedBy returns the broker and the broker epoch that a record shows to be unfenced.
-func unfencedBy(record metadata.Record) (broker int32, epoch int64, isUnfenced bool) {
-	const unfence = -1 // BrokerRegistrationFencingChange.UNFENCE
-
-	switch record := record.(type) {
-	case *metadata.RegisterBrokerRecord:
-		return record.BrokerId, record.BrokerEpoch, !record.Fenced
-	case *metadata.BrokerRegistrationChangeRecord:
-		return record.BrokerId, record.BrokerEpoch, record.Fenced == unfence
-	case *metadata.UnfenceBrokerRecord:
-		return record.Id, record.Epoch, true
-	default:
-		return 0, 0, false
 	}
 }
 

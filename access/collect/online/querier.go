@@ -48,6 +48,7 @@ func (q *Querier) QueryAll(cluster *Cluster, readFiles func()) {
 	readFiles()
 	cluster.Facts.Recent = q.readRecentChanges(cluster)
 	CompareWithLeader(cluster.Facts, q.Connector)
+	QueryBrokersOfOnlyController(cluster.Facts, q.Connector)
 	if cluster.Metadata.Known() && cluster.View == nil {
 		FetchLeaderSnapshot(cluster.Facts, q.Connector, cluster.LeaderRoute().Options)
 		QueryElectionFacts(cluster.Facts, q.Connector, cluster.LeaderRoute().Options)

@@ -118,6 +118,9 @@ func HasRunningCandidate(p *check.Pass, n *check.Node, partition *image.Partitio
 		if id == n.NodeID || isStarting {
 			continue
 		}
+		if !slices.Contains(partition.InSync(), id) && StaysEligible(n, partition) {
+			continue // Kafka elects the last known leader only once the ELR is empty
+		}
 		if slices.Contains(p.Cluster.SilentBrokers, id) {
 			continue // a broker that has crashed stays unfenced until its session expires
 		}
@@ -126,4 +129,11 @@ func HasRunningCandidate(p *check.Pass, n *check.Node, partition *image.Partitio
 		}
 	}
 	return false
+}
+
+// StaysEligible reports whether n is an eligible leader replica (ELR) of a partition, and remains one when
+// it registers. A broker leaves the ELR unless all of its log directories show a clean shutdown (KIP-966).
+func StaysEligible(n *check.Node, partition *image.Partition) bool {
+	isUnclean := slices.ContainsFunc(n.DataDirectories(), func(d *facts.Directory) bool { return !d.CleanShutdown })
+	return !isUnclean && slices.Contains(partition.ELR, n.NodeID)
 }

@@ -72,7 +72,12 @@ type electionPlan struct {
 
 	// These brokers keep some partitions from being part of elections.
 	mustStart, mustStop []int32
-	afterStop           []kafkatool.Partition // the partitions that wait for mustStop
+
+	// afterStop are the partitions that can be elected once mustStop are stopped, and mustRun are their
+	// future leaders. isIncomplete is true if another partition needs the opposite.
+	afterStop    []kafkatool.Partition
+	mustRun      []int32
+	isIncomplete bool
 
 	// These brokers have replicas that could be ahead of those that will be elected.
 	unknownRunning, unknownStopped []int32
@@ -112,8 +117,7 @@ func (plan *electionPlan) add(topic string, partition *image.Partition, peers Pe
 		i := slices.Index(peers.Running, best.Broker)
 		if partition.Reassigning() {
 			// A second reassignment can leave the first one unable to complete; see endlessMove.
-			plan.mustStop = addBrokers(plan.mustStop, peers.Running[:i]...)
-			plan.afterStop = append(plan.afterStop, current)
+			plan.addAfterStop(current, peers, peers.Running[:i])
 			return
 		}
 
@@ -125,7 +129,24 @@ func (plan *electionPlan) add(topic string, partition *image.Partition, peers Pe
 		plan.removed = addBrokers(plan.removed, sliceutil.Reject(partition.Replicas, isKept)...)
 	}
 	plan.elections = append(plan.elections, current)
+	plan.addUnknown(peers)
+}
 
+// addAfterStop plans an election that peers.BestRunning wins once the brokers before it are stopped.
+func (plan *electionPlan) addAfterStop(partition kafkatool.Partition, peers Peers, before []int32) {
+	best := peers.BestRunning.Broker
+	isNeeded := func(id int32) bool { return slices.Contains(plan.mustRun, id) }
+	if slices.Contains(plan.mustStop, best) || slices.ContainsFunc(before, isNeeded) {
+		plan.isIncomplete = true
+		return
+	}
+	plan.mustStop = addBrokers(plan.mustStop, before...)
+	plan.mustRun = addBrokers(plan.mustRun, best)
+	plan.afterStop = append(plan.afterStop, partition)
+	plan.addUnknown(peers)
+}
+
+func (plan *electionPlan) addUnknown(peers Peers) {
 	for _, id := range peers.Unknown {
 		if slices.Contains(peers.Stopped, id) {
 			plan.unknownStopped = addBrokers(plan.unknownStopped, id)
@@ -153,6 +174,8 @@ func (c Cluster) ElectPeerFix(excluded int32, partitions []metadata.TopicPartiti
 // command" for the election or reassignment above it, whose repetition can drop a replica.
 const doctorOnSameNodes = "'kraftctl doctor' on the same nodes"
 
+const remainingStep = "To get the steps for the remaining partitions, run " + doctorOnSameNodes + "."
+
 // electionFix implements [Cluster.ElectPeerFix]. instruction is the text of the election's step.
 func (c Cluster) electionFix(excluded int32, partitions []metadata.TopicPartition, instruction string) finding.Fix {
 	plan := c.planElection(excluded, partitions)
@@ -164,20 +187,56 @@ func (c Cluster) electionFix(excluded int32, partitions []metadata.TopicPartitio
 	const situation = "Another replica must become the leader in an unclean election, which can lose the latest " +
 		"records."
 	if len(plan.elections) == 0 {
-		next := finding.Fixf("To get the next step, run %s.", doctorOnSameNodes)
-		stop := c.StopShorterReplicasFix(plan.mustStop, next)
-		return riskyOrExplained(stop, risky.ElectUncleanLeader, c.electionFacts(plan.afterStop), situation)
+		steps := c.electionAfterStopSteps(plan, excluded)
+		return riskyOrExplained(steps, risky.ElectUncleanLeader, c.electionFacts(plan.afterStop), situation)
 	}
-	steps := c.electionSteps(plan, excluded, instruction)
+	steps := precautions(plan, excluded).Then(c.electionSteps(plan, instruction))
 	if len(plan.mustStart)+len(plan.mustStop) > 0 {
-		steps = steps.Thenf("To get the steps for the remaining partitions, run %s.", doctorOnSameNodes)
+		steps = steps.Thenf(remainingStep)
 	}
 	return riskyOrExplained(steps, risky.ElectUncleanLeader, c.electionFacts(plan.elections), situation)
+}
+
+// electionAfterStopSteps has the election directly after the stop. A later run could no longer compare the
+// stopped replicas, and would advise starting them.
+func (c Cluster) electionAfterStopSteps(plan electionPlan, excluded int32) finding.Fix {
+	if objection := c.quorumObjection(plan.mustStop); !objection.IsEmpty() {
+		return objection
+	}
+	steps := precautions(plan, excluded).Then(stopSteps(plan.mustStop)).
+		Thenf("Elect the most up-to-date replica as leader (it may be missing the latest records).").
+		Run(BrokerConnection(c.Metadata).ElectUnclean(plan.afterStop)).
+		Thenf("Start %s again.", text.Nodes("broker", plan.mustStop)).Does(finding.Start(plan.mustStop...))
+	if plan.isIncomplete {
+		steps = steps.Thenf(remainingStep)
+	}
+	return steps
 }
 
 // StopShorterReplicasFix is for running brokers that would win an election, where the order of the
 // assignment cannot prevent that. next are the steps after the stop.
 func (c Cluster) StopShorterReplicasFix(brokers []int32, next finding.Fix) finding.Fix {
+	return c.quorumObjection(brokers).Or(stopSteps(brokers).Then(next))
+}
+
+// SwapVoterFix is [Cluster.StopShorterReplicasFix] for a single broker, if next starts a stopped voter. The
+// quorum then has as many running voters as before.
+func (c Cluster) SwapVoterFix(broker, voter int32, next finding.Fix) finding.Fix {
+	brokers := []int32{broker}
+	if c.quorumObjection(brokers).IsEmpty() {
+		return stopSteps(brokers).Then(next)
+	}
+	var fix finding.Fix
+	if c.Quorum != nil {
+		others := sliceutil.Reject(c.Quorum.VoterIDs(), func(id int32) bool { return id == broker || id == voter })
+		fix = finding.Forbidf(finding.Stop(others...), "Keep %s running.", text.Nodes("node", others))
+	}
+	return fix.Thenf("Be ready to start node %d at once, because the quorum may have no leader between the stop "+
+		"of broker %d and that start.", voter, broker).Then(stopSteps(brokers)).Then(next)
+}
+
+// quorumObjection returns the steps that replace the stop of some brokers if the quorum may need them.
+func (c Cluster) quorumObjection(brokers []int32) finding.Fix {
 	names := text.Nodes("broker", brokers)
 
 	// Without a quorum, no controller could fence those brokers or elect another replica.
@@ -196,12 +255,18 @@ func (c Cluster) StopShorterReplicasFix(brokers []int32, next finding.Fix) findi
 	if c.Quorum == nil && c.IsLive && slices.ContainsFunc(brokers, isController) {
 		return finding.Fixf("Run %s, which checks whether the quorum can do without %s.", doctorOnSameNodes, names)
 	}
-	return finding.Fixf("Run 'kraftctl inspect impact' on the cluster to see what else depends on %s.", names).
-		Thenf("Stop %s, which Kafka would elect instead of the most up-to-date replica.", names).
-		Does(finding.Stop(brokers...)).Then(next)
+	return finding.Fix{}
 }
 
-func (c Cluster) electionSteps(plan electionPlan, excluded int32, instruction string) finding.Fix {
+func stopSteps(brokers []int32) finding.Fix {
+	names := text.Nodes("broker", brokers)
+	return finding.Fixf("Run 'kraftctl inspect impact' on the cluster to see what else depends on %s.", names).
+		Thenf("Stop %s, which Kafka would elect instead of the most up-to-date replica.", names).
+		Does(finding.Stop(brokers...))
+}
+
+// precautions returns the steps for the replicas that may have more records than the future leaders.
+func precautions(plan electionPlan, excluded int32) finding.Fix {
 	var fix finding.Fix
 	if len(plan.unknownStopped) > 0 {
 		fix = fix.Thenf("If %s can be started, do that first and run %s. A stopped replica may have more records.",
@@ -215,14 +280,17 @@ func (c Cluster) electionSteps(plan electionPlan, excluded int32, instruction st
 		fix = fix.Thenf("Back up the partition directories of broker %d, which has records that the other "+
 			"replicas lack.", excluded)
 	}
+	return fix
+}
 
+func (c Cluster) electionSteps(plan electionPlan, instruction string) finding.Fix {
 	connection := BrokerConnection(c.Metadata)
 	if len(plan.reordered) == 0 {
-		return fix.Thenf("%s", instruction).Run(connection.ElectUnclean(plan.elections))
+		return finding.Fixf("%s", instruction).Run(connection.ElectUnclean(plan.elections))
 	}
 
 	// The election must not run if the reassignment has failed.
-	fix = fix.Thenf("Move the most up-to-date replicas to the front of their assignments, and elect them.").
+	fix := finding.Fixf("Move the most up-to-date replicas to the front of their assignments, and elect them.").
 		Run(finding.Sequence(connection.ReassignAdditional(plan.reordered), connection.ElectUnclean(plan.elections)))
 	if len(plan.removed) > 0 {
 		fix = fix.Thenf("Save the next command, because the reassignment has removed %s from %s.",

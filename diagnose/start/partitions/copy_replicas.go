@@ -35,8 +35,8 @@ type replicaCopy struct {
 }
 
 // copyReplicasFix returns the steps that replace replicas of n with the most up-to-date ones. It is
-// empty if no other node is ahead.
-func copyReplicasFix(p *check.Pass, n *check.Node, names []string) finding.Fix {
+// empty if no other node is ahead. reason is a clause that says why no election can keep the records.
+func copyReplicasFix(p *check.Pass, n *check.Node, names []string, reason string) finding.Fix {
 	var steps finding.Fix
 	var ids []int32
 	peerOf := func(c replicaCopy) *check.Node { return c.peer }
@@ -50,8 +50,8 @@ func copyReplicasFix(p *check.Pass, n *check.Node, names []string) finding.Fix {
 
 	slices.Sort(ids)
 	return finding.Forbidf(finding.Start(ids...), "Do not start %s during the copy.", text.Nodes("node", ids)).
-		Thenf("Make sure that %s and %s are stopped. The replicas must be copied, because the quorum needs "+
-			"the vote of a node that has lost records.", n.Title(), text.Nodes("node", ids)).
+		Thenf("Make sure that %s and %s are stopped. The replicas must be copied, because %s.",
+			n.Title(), text.Nodes("node", ids), reason).
 		Then(steps).
 		Thenf("Run this check again. Keep any renamed directories until you have verified the records.").
 		See("cluster-crash").

@@ -14,6 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/diagnose/check"
 	"github.com/kraftctl/kraftctl/diagnose/check/advice"
+	"github.com/kraftctl/kraftctl/diagnose/check/infer"
 	"github.com/kraftctl/kraftctl/diagnose/check/replicadiff"
 	"github.com/kraftctl/kraftctl/inspect/selector"
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -33,9 +34,8 @@ func basisOf(p *check.Pass) replicadiff.Cluster {
 // awaitedLeader returns the broker that Kafka will elect for an offline partition when n starts, or
 // after the remaining ELR members have also returned from unclean shutdowns.
 func awaitedLeader(n *check.Node, partition *image.Partition) int32 {
-	isUnclean := slices.ContainsFunc(n.DataDirectories(), func(d *facts.Directory) bool { return !d.CleanShutdown })
-	if !isUnclean && slices.Contains(partition.ELR, n.NodeID) {
-		return n.NodeID // it stays eligible
+	if infer.StaysEligible(n, partition) {
+		return n.NodeID
 	}
 	if leader, isAwaited := lastKnownLeader(partition); isAwaited {
 		return leader
@@ -65,10 +65,14 @@ func offlineRiskOf(
 
 	if leader != n.NodeID {
 		triggersElection := slices.Equal(partition.ELR, []int32{n.NodeID}) && basis.IsServing(leader, partition)
-		if triggersElection && isAhead(peers.Best) {
+		switch {
+		case !triggersElection || !isAhead(peers.Best):
+			return noRisk, true
+		case end.EndOffset < min(knownHighWatermark(n, topic, partition), peers.Best.EndOffset):
+			return electsPeerWithGap, true
+		default:
 			return electsShorterPeer, true
 		}
-		return noRisk, true
 	}
 
 	own, isPresent := n.FindReplica(check.PartitionName(topic, partition))
@@ -84,10 +88,14 @@ func offlineRiskOf(
 	switch {
 	case gap != noGap && isAhead(peers.BestRunning):
 		return erasesOthers, true
+	case gap != noGap && hasLostCommittedTail(n, topic, partition):
+		return erasesOthers, true // n may have no replica to compare, or the other broker may have stopped since
 	case hasLostFlushedRecords && slices.Equal(partition.LastKnownELR, []int32{n.NodeID}):
 		return erasesOthers, true // the other ELR members are no protection, because they may have crashed too
 	case gap == recordsLost && !isPresent && arePeersEmpty:
 		return noRisk, true // the broker stopped before it had created the replica
+	case (gap == recordsLost || gap == diskLost) && infer.StaysEligible(n, partition):
+		return erasesOthers, true // Kafka elects the first member of the ELR that starts
 	case gap != recordsLost && isAhead(peers.Best):
 		return behindPeer, true
 	case gap == tailNotFlushed && isKnown && len(peers.Unknown) == 0:
@@ -101,6 +109,19 @@ func offlineRiskOf(
 			finding.Fixf("Before %s starts, pass the disks of all brokers to 'kraftctl doctor'.", n.Title()))
 	}
 	return noRisk, false
+}
+
+// knownHighWatermark returns the offset up to which n or a running broker knows a partition to be committed.
+func knownHighWatermark(n *check.Node, topic *image.Topic, partition *image.Partition) int64 {
+	name := check.PartitionName(topic, partition)
+	var watermark int64
+	if own, isPresent := n.FindReplica(name); isPresent && own.TopicID == topic.ID {
+		watermark = own.HighWatermark
+	}
+	if stalled := n.Facts.StalledReplicas[name]; stalled.TopicID == topic.ID {
+		watermark = max(watermark, stalled.HighWatermark)
+	}
+	return watermark
 }
 
 // hasAllCommittedRecords reports whether Kafka guarantees that of own, which is the replica of n.
@@ -266,10 +287,11 @@ func lookUpPartition(p *check.Pass, name string) (*image.Topic, *image.Partition
 
 // electPeerFix returns the steps that make another broker than n the leader of the named partitions.
 func electPeerFix(p *check.Pass, n *check.Node, names []string) finding.Fix {
-	return basisOf(p).ElectPeerFix(n.NodeID, sliceutil.Map(names, func(name string) metadata.TopicPartition {
+	election := basisOf(p).ElectPeerFix(n.NodeID, sliceutil.Map(names, func(name string) metadata.TopicPartition {
 		topic, partition := lookUpPartition(p, name)
 		return metadata.TopicPartition{Topic: topic.Name, Partition: partition.ID}
 	}))
+	return copyFromHeldBackFix(p, n, names).Or(withWayOut(p, n, election))
 }
 
 // describeLongerReplicas compares the future leaders of the first few partitions with the best replicas.
@@ -309,8 +331,9 @@ func behindPeerFinding(p *check.Pass, n *check.Node, risk leadershipRisk, names 
 	return f
 }
 
-// shorterPeerFinding describes the partitions with the risk electsShorterPeer.
-func shorterPeerFinding(p *check.Pass, n *check.Node, names []string) finding.Finding {
+// shorterPeerFinding describes the partitions with the risk electsShorterPeer or electsPeerWithGap.
+// mustElectFirst is true if another finding has an election that needs the running brokers.
+func shorterPeerFinding(p *check.Pass, n *check.Node, names []string, mustElectFirst bool) finding.Finding {
 	leaders := map[int32]bool{}
 	for _, name := range names {
 		_, partition := lookUpPartition(p, name)
@@ -323,7 +346,15 @@ func shorterPeerFinding(p *check.Pass, n *check.Node, names []string) finding.Fi
 	f.Severity = finding.Error
 	f.Why = "The node was shut down uncleanly, so Kafka will elect the last known leader instead. The other " +
 		"replicas will then delete the records that the leader lacks."
+
 	next := advice.StartFix(n).Thenf("Run 'kraftctl doctor' on %s, and follow its advice.", text.Nodes("broker", ids))
-	f.Fix = n.ForbidStart().Then(basisOf(p).StopShorterReplicasFix(ids, next))
+	steps := basisOf(p).StopShorterReplicasFix(ids, next)
+	switch {
+	case mustElectFirst:
+		steps = finding.Fixf("Resolve the %s finding first, then run this command again.", replicadiff.LastReplica.Slug)
+	case len(ids) == 1 && slices.Contains(n.EffectiveVoterIDs(), n.NodeID):
+		steps = basisOf(p).SwapVoterFix(ids[0], n.NodeID, next)
+	}
+	f.Fix = n.ForbidStart().Then(steps)
 	return f
 }

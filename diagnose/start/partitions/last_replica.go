@@ -69,7 +69,8 @@ const (
 	behindPeer                         // like erasesOthers, but the records may be uncommitted or offline
 	behindStoppedPeer                  // like behindPeer, but no quorum is running
 	behindBeforeFencing                // like behindPeer, but the broker still counts as the leader
-	electsShorterPeer                  // the start makes Kafka elect another broker that lacks records
+	electsPeerWithGap                  // the start makes Kafka elect another broker that lacks committed records
+	electsShorterPeer                  // like electsPeerWithGap, but the records may be uncommitted
 	winsUncleanElection                // the partition has no leader, and Kafka elects any running replica
 )
 
@@ -314,7 +315,7 @@ func mustAwaitFencing(
 	}
 	if gap == tailNotFlushed {
 		// After a power failure, all replicas may lack the same records.
-		return runningPeerAhead(p, n, topic, partition) != nil
+		return runningPeerAhead(p, n, topic, partition) != nil || hasLostCommittedTail(n, topic, partition)
 	}
 	if _, isPresent := n.FindReplica(check.PartitionName(topic, partition)); isPresent {
 		return true // it has lost records that it had flushed
@@ -356,9 +357,8 @@ func reportLeadershipRisk(p *check.Pass, n *check.Node, risk leadershipRisk, byR
 		f := behindPeerFinding(p, n, risk, partitions)
 		p.Report(f.WithEvidence(evidence).WithEvidence(describeLongerReplicas(p, n, partitions)...))
 
-	case electsShorterPeer:
-		f := shorterPeerFinding(p, n, partitions)
-		p.Report(f.WithEvidence(evidence).WithEvidence(describeLongerReplicas(p, n, partitions)...))
+	case electsPeerWithGap, electsShorterPeer:
+		reportShorterPeers(p, n, risk, byRisk)
 
 	case onlyReplica:
 		f := replicadiff.LastReplica.At(place,
@@ -393,7 +393,7 @@ func reportLeadershipRisk(p *check.Pass, n *check.Node, risk leadershipRisk, byR
 			count)
 		f.Why = "The controllers have not fenced the broker yet. If it starts now, " +
 			"it could become leader with an incomplete log, and the other replicas would delete their records."
-		f.Fix = keepRecordsFix(n, startPeersFix(basisOf(p).PeersAtRisk(n.NodeID, isAmong(partitions))))
+		f.Fix = keepRecordsFix(n, awaitPeersFix(p, n, partitions))
 
 		// A running node is recognized by the lock in its directories, so a wrong path hides it.
 		if dir, found := sliceutil.Find(n.Facts.Directories, func(d *facts.Directory) bool { return d.Absent }); found {
@@ -427,6 +427,25 @@ func reportLeadershipRisk(p *check.Pass, n *check.Node, risk leadershipRisk, byR
 	}
 }
 
+// reportShorterPeers reports the risks electsPeerWithGap and electsShorterPeer in one finding, because the
+// same steps save the records of both.
+func reportShorterPeers(p *check.Pass, n *check.Node, risk leadershipRisk, byRisk map[leadershipRisk][]string) {
+	committed := byRisk[electsPeerWithGap]
+	if risk == electsShorterPeer && len(committed) > 0 {
+		return
+	}
+
+	names := slices.Concat(committed, byRisk[electsShorterPeer])
+	f := shorterPeerFinding(p, n, names, len(byRisk[erasesOthers]) > 0).
+		WithEvidence("partitions: " + text.JoinFirstTen(names)).
+		WithEvidence(describeLongerReplicas(p, n, names)...)
+	if len(committed) == 0 {
+		p.Report(f)
+		return
+	}
+	p.Hazard(check.Hazard{Finding: f, Affected: committed})
+}
+
 // isAmong returns the filter for a broker that has lost the named partitions.
 func isAmong(partitions []string) replicadiff.LossFilter {
 	missing := map[string]bool{}
@@ -448,6 +467,12 @@ func startPeersFix(peers []int32) finding.Fix {
 	}
 	return finding.Fixf("Make sure that %s %s running, then run this command again.",
 		text.Nodes("broker", peers), verb).Does(finding.Start(peers...))
+}
+
+// awaitPeersFix is [startPeersFix] for the named partitions of a running cluster.
+func awaitPeersFix(p *check.Pass, n *check.Node, names []string) finding.Fix {
+	start := startPeersFix(basisOf(p).PeersAtRisk(n.NodeID, isAmong(names)))
+	return copyFromHeldBackFix(p, n, names).Or(withWayOut(p, n, start))
 }
 
 // keepRecordsFix prohibits the start of n, and adds the steps that keep the records, if there are any.

@@ -3,6 +3,7 @@ package partitions
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/diagnose/check"
@@ -14,13 +15,14 @@ import (
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
 
-// DiskOutdated is the rule for a disk that lacks the broker's latest run.
+// DiskOutdated is the rule for a disk that lacks the broker's latest run, or the end of that run.
 var DiskOutdated = finding.Register(finding.Rule{
 	Slug:     "disk-outdated",
 	Severity: finding.Warning,
-	What: "A stopped broker could be elected leader, but its disk is older than its latest registration. The " +
+	What: "A stopped broker could be elected leader, but its disk is older than its latest state. The " +
 		"disk was restored from a snapshot or was offline during the last run, or the last start was aborted. " +
-		"ensure blocks the start if the broker was unfenced in a later run, and other replicas exist.",
+		"If other replicas exist, ensure blocks the start of a broker that was unfenced in a later run, or for " +
+		"more than 5 minutes after its metadata log ends.",
 	Why: "A restored disk lacks the latest topic records. If the broker becomes leader, the other replicas will " +
 		"delete those records too.",
 	Fix: "If the disk was restored, run 'kraftctl doctor' on the broker before you start it, and follow the steps " +
@@ -29,7 +31,7 @@ var DiskOutdated = finding.Register(finding.Rule{
 
 // BrokerEpochCheck compares the broker epoch on each disk with the broker's registration. A restored
 // disk is consistent in itself, so checkLastReplicas may see no gap. An aborted start can leave the
-// same difference, so this is a hazard only if the broker was unfenced in a later run.
+// same difference, so this is a hazard only if the broker has served clients since.
 var BrokerEpochCheck = &check.Check{
 	Subject:      "the replicas",
 	Rules:        []*finding.Rule{DiskOutdated},
@@ -124,7 +126,7 @@ func couldLeadAfterRestore(p *check.Pass, n *check.Node, partition *image.Partit
 	return !infer.HasRunningCandidate(p, n, partition)
 }
 
-// restoredDirectories returns the log directories that lack a run in which the broker was unfenced, and
+// restoredDirectories returns the log directories that lack a time in which the broker was unfenced, and
 // the evidence. Without the leader's records, it returns none, so that a cluster can restart in any order.
 func restoredDirectories(n *check.Node) (dirs []*facts.Directory, evidence string) {
 	if !n.Facts.LaterRecords.Known() {
@@ -136,12 +138,32 @@ func restoredDirectories(n *check.Node) (dirs []*facts.Directory, evidence strin
 	if own := n.Log.State.Brokers[n.NodeID]; own != nil && (!own.Fenced || own.InControlledShutdown) {
 		epoch = max(epoch, own.Epoch)
 	}
-	dirs, evidence = directoriesOlderThan(n, epoch)
-	return dirs, fmt.Sprintf("the broker has run with broker epoch %d, but %s", epoch, evidence)
+	if dirs, evidence = directoriesOlderThan(n, epoch); len(dirs) > 0 {
+		return dirs, fmt.Sprintf("the broker has run with broker epoch %d, but %s", epoch, evidence)
+	}
+
+	missed := n.Facts.LaterRecords.Value.MissedTime.Truncate(time.Second)
+	return directoriesOfOldSnapshot(n), fmt.Sprintf("the broker remained unfenced for at least %s after its "+
+		"metadata log ends at offset %d", missed, n.Log.EndOffset)
+}
+
+// longestCrashDelay separates a crash from a snapshot of a running broker. The controller fences a crashed
+// broker within seconds, and a power failure loses about 30 seconds of the metadata log.
+const longestCrashDelay = 5 * time.Minute
+
+// directoriesOfOldSnapshot returns the log directories that were copied long before the end of their run.
+func directoriesOfOldSnapshot(n *check.Node) []*facts.Directory {
+	if n.Facts.LaterRecords.Value.MissedTime <= longestCrashDelay {
+		return nil
+	}
+	if infer.HasIncompleteLog(n) || n.Log.Loss != nil {
+		return nil // the log ends early because of damage or a repair, which need not concern the replicas
+	}
+	return sliceutil.Reject(n.DataDirectories(), func(dir *facts.Directory) bool { return dir.CleanShutdown })
 }
 
 // restoredDiskHazard returns the hazard for a broker that would lead replicated partitions from a disk
-// that lacks its latest run.
+// that lacks its latest records.
 func restoredDiskHazard(p *check.Pass, n *check.Node, registration *image.Broker) (hazard check.Hazard, found bool) {
 	restored, evidence := restoredDirectories(n)
 
@@ -168,8 +190,8 @@ func restoredDiskHazard(p *check.Pass, n *check.Node, registration *image.Broker
 		n.Title(), text.Count(len(partitions), "partition")).
 		WithEvidence(evidence, "partitions: "+text.JoinFirstTen(partitions))
 	f.Severity = finding.Error
-	f.Why = "The disk lacks the topic records of the broker's later run. If the broker becomes leader, the other " +
-		"replicas will delete those records too."
+	f.Why = "The disk lacks the topic records that the broker has received since. If the broker becomes leader, " +
+		"the other replicas will delete those records too."
 
 	hazard = check.Hazard{Finding: f, Affected: partitions}
 	hasLeader := func(name string) bool {
@@ -178,14 +200,14 @@ func restoredDiskHazard(p *check.Pass, n *check.Node, registration *image.Broker
 	}
 	var steps finding.Fix
 	switch toElect := partitionsToElect(p, n, partitions); {
-	case slices.ContainsFunc(partitions, hasLeader):
+	case slices.ContainsFunc(partitions, hasLeader) && (len(toElect) > 0 || !arePeersHeldBack(p, n, partitions)):
 		// Until the controllers have fenced the stopped brokers, the leader can still change.
 		hazard.Remedy = check.WaitOrOverride
-		steps = startPeersFix(basisOf(p).PeersAtRisk(n.NodeID, isAmong(partitions)))
+		steps = awaitPeersFix(p, n, partitions)
 	case len(toElect) > 0:
 		steps = electPeerFix(p, n, toElect)
 	default:
-		hazard.Why = "The disk lacks the topic records of the broker's later run, and no other replica has them."
+		hazard.Why = "The disk lacks the topic records that the broker has received since, and no other replica has them."
 		steps = finding.Advice("Accept the loss of the later records, and override the refusal of 'kraftctl ensure'.").
 			See("override-refusal")
 	}

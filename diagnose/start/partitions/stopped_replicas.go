@@ -87,7 +87,8 @@ func isNeededForQuorum(p *check.Pass, n *check.Node) bool {
 func stoppedClusterFix(p *check.Pass, n *check.Node, names []string) finding.Fix {
 	// An election requires a quorum, and a combined node cannot vote without starting its broker.
 	if !n.IsUnformatted && isNeededForQuorum(p, n) {
-		if fix := copyReplicasFix(p, n, names); !fix.IsEmpty() {
+		const reason = "the quorum needs the vote of a node that has lost records"
+		if fix := copyReplicasFix(p, n, names, reason); !fix.IsEmpty() {
 			return keepRecordsFix(n, fix)
 		}
 	}
@@ -103,5 +104,5 @@ func startStoppedPeersFix(p *check.Pass, n *check.Node, names []string) finding.
 		startPeers := finding.Fixf("Start %s.", text.Nodes("broker", peers)).Does(finding.Start(peers...))
 		return startPeers.Then(advice.AskLeaderFix(p, n))
 	}
-	return startPeersFix(peers)
+	return withWayOut(p, n, startPeersFix(peers))
 }

@@ -117,6 +117,6 @@ func uncleanElectionHazard(p *check.Pass, n *check.Node, names []string) check.H
 	}
 	delete(isPeer, n.NodeID)
 
-	f.Fix = keepRecordsFix(n, startPeersFix(sliceutil.SortedKeys(isPeer)))
+	f.Fix = keepRecordsFix(n, withWayOut(p, n, startPeersFix(sliceutil.SortedKeys(isPeer))))
 	return check.Hazard{Finding: noteRemoteData(p, f, names), Remedy: check.WaitOrOverride, Affected: names}
 }
