@@ -149,7 +149,40 @@ func TestSecureControllers(t *testing.T) {
 		t.Run(req.name+": "+req.command, func(t *testing.T) { n.checkRequest(t, req) })
 	}
 
+	checkWaitEndsAtOnce(t, n, expired, asBob)
 	checkPrintedGrant(t, n, asBob)
+}
+
+// checkWaitEndsAtOnce verifies that ensure does not wait for a leader that it will never be able to query.
+// asBob is a login without any permission.
+func checkWaitEndsAtOnce(t *testing.T, controller *node, expired, asBob string) {
+	t.Helper()
+	broker := newNode(t, controller.kafka, 11, "broker")
+	for _, line := range controller.props {
+		key, value, _ := strings.Cut(line, "=")
+		if strings.Contains(key, "ssl.") || strings.Contains(key, "sasl.") || key == "listener.security.protocol.map" {
+			broker.set(key, value)
+		}
+	}
+	const servers = "controller.quorum.bootstrap.servers"
+	broker.set(servers, controller.controllerAddress())
+	broker.format(t)
+	mustWriteFile(t, filepath.Join(broker.logDir, "recovery-point-offset-checkpoint"), "0\n0\n", 0o644)
+
+	const jaas = "listener.name.controller.scram-sha-256.sasl.jaas.config="
+	for setting, mustWait := range map[string]bool{
+		servers + "=" + loopback(freePort(t)):     true,
+		servers + "=" + expired:                   false,
+		jaas + scramLoginModule("alice", "guess"): false,
+		jaas + asBob: false,
+		"listener.name.controller.ssl.truststore.location=/missing.p12": false,
+	} {
+		got := runCommand(t, broker.dir, kraftctl(t), "ensure", "-c", broker.conf, "-t", clusterID,
+			"--kafka-version", controller.kafka.version, "--wait", "2s", "--set", setting)
+		if hasWaited := strings.Contains(got.stderr, awaitsLeaderNote); hasWaited != mustWait {
+			t.Errorf("with %s, ensure has waited for a leader = %t, want %t: %v", setting, hasWaited, mustWait, got)
+		}
+	}
 }
 
 // configureSecureListeners makes the controller listener require TLS and SCRAM, with alice as

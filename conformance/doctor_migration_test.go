@@ -259,10 +259,24 @@ func (c *migratingCluster) migrateToKRaft(t *testing.T) {
 	if report.NextStage.RiskyProcedure != "" {
 		t.Errorf("migration advises %s while the broker runs in ZooKeeper mode", report.NextStage.RiskyProcedure)
 	}
+	c.restartControllerAfterEnsure(t)
 	c.runInKRaftMode(t, "ensure").mustSucceed(t, "ensure for a broker that is finishing its migration")
 	c.runInKRaftMode(t, "format", "--ignore-formatted").mustSucceed(t, "format for the same broker")
 	c.reconfigure(t, c.broker, map[string]string{"process.roles": "broker", "node.id": "1"},
 		"broker.id", "zookeeper.connect", "inter.broker.protocol.version", migrationKey)
+	waitForBroker(t, c.broker)
+	c.restartControllerAfterEnsure(t)
+}
+
+// restartControllerAfterEnsure verifies that the running broker does not make the only controller's disk
+// look outdated.
+func (c *migratingCluster) restartControllerAfterEnsure(t *testing.T) {
+	t.Helper()
+	c.controller.stop(t)
+	runCommand(t, c.controller.dir, kraftctl(t), "ensure", "-c", c.controller.conf, "--kafka-version", "3.9",
+		"--cluster-id="+c.broker.metaProperty(t, "cluster.id")).mustSucceed(t, "ensure for the controller")
+	c.reconfigure(t, c.controller, nil)
+	c.controller.waitForLog(t, "Performing controller activation")
 }
 
 // enableMigration restarts the controller and the broker with the migration enabled.

@@ -2,10 +2,17 @@
 
 package conformance
 
-import "strings"
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
+)
 
 // This file defines the cells of the table of starts. Each cell is one situation in which an operator
-// runs a command on a stopped broker, which shares the partition t-0 with one other broker: its peer.
+// runs a command on a stopped broker, which shares the partition t-0 with one or two other brokers: its peers.
 
 // cellDisk is what has happened to the broker's disk.
 type cellDisk string
@@ -17,8 +24,9 @@ const (
 	oneOfTwoEmpty    cellDisk = "half-empty"        // the directory with t-0; the other has the metadata log
 	earlierCopy      cellDisk = "earlier-copy"      // of the stopped broker, before its last run
 	earlierSnapshot  cellDisk = "earlier-snapshot"  // of the running broker, before its last run
-	lastRunSnapshot  cellDisk = "last-snapshot"     // of the running broker, during its last run
+	lastRunSnapshot  cellDisk = "last-snapshot"     // of the running broker, during its last run; see hasOldSnapshot
 	followerSnapshot cellDisk = "follower-snapshot" // the same, but the peer has led since
+	recentSnapshot   cellDisk = "recent-snapshot"   // like lastRunSnapshot, and always only seconds old
 	withoutTail      cellDisk = "power-failure"     // t-0 lacks its last records, but the checkpoints are current
 )
 
@@ -36,14 +44,19 @@ const (
 	onlyCandidate  cellPlace = "only-candidate" // the peer has left the ISR, but has all records
 	unfencedLeader cellPlace = "leader"         // the ISR is full, and the broker is not fenced yet
 	outOfSync      cellPlace = "out-of-sync"    // the peer has taken over, and has written more records
+
+	// These places need three replicas.
+	fencedLast  cellPlace = "fenced-last" // all brokers have crashed, and the broker was the last leader
+	reassigning cellPlace = "reassigning" // the same, while an empty fourth broker is becoming the first replica
 )
 
-// cellPeer is the state of the other replica.
+// cellPeer is the state of the other replicas.
 type cellPeer string
 
 const (
 	peerRunning cellPeer = "peer-running"
-	peerStopped cellPeer = "peer-stopped" // it returns after the broker, unless a printed step starts it
+	peerStopped cellPeer = "peer-stopped" // it returns after the broker, unless the command waits for it
+	peerLate    cellPeer = "peer-late"    // it returns only after the broker, or if a printed step starts it
 )
 
 // cellQuorum is the state of the controllers.
@@ -63,6 +76,7 @@ type startCell struct {
 	quorum   cellQuorum
 	version  string
 	combined bool
+	replicas int    // 2 or 3
 	command  string // "ensure" or "format"
 }
 
@@ -73,14 +87,39 @@ func (c startCell) String() string {
 		roles = "combined"
 	}
 	release := c.version[:strings.LastIndexByte(c.version, '.')]
-	return strings.Join([]string{
-		string(c.disk), string(c.place), string(c.peer), string(c.quorum), release, roles, c.command,
-	}, "_")
+	parts := []string{string(c.disk), string(c.place), string(c.peer), string(c.quorum), release, roles, c.command}
+	if c.replicas == 3 {
+		parts = append(parts, "rf3")
+	}
+	return strings.Join(parts, "_")
 }
 
-// allStartCells returns the table. Every situation can occur with dedicated controllers. One that can also
-// occur among combined nodes has those on one Kafka version, and the versions take turns.
+// hasOldSnapshot reports whether the broker runs for minutes after the snapshot, as it usually has. The
+// other cells save that time: a running peer must reveal even a recent snapshot, Kafka does not elect a
+// broker that is out of sync, and combined nodes without their peer have no leader that could show the age.
+func (c startCell) hasOldSnapshot() bool {
+	if c.disk != lastRunSnapshot && c.disk != followerSnapshot {
+		return false
+	}
+	return c.peer == peerStopped && c.place != outOfSync && !c.combined
+}
+
+// isSlow reports whether the cell waits for minutes.
+func (c startCell) isSlow() bool { return c.hasOldSnapshot() || c.peer == peerLate }
+
+// bootsFirst reports whether the broker's service starts it before the rest of the cluster is back.
+func (c startCell) bootsFirst() bool {
+	return c.peer != peerRunning && c.quorum != quorumLeads && !c.disk.hasEmptyDirectory()
+}
+
+// allStartCells returns the table.
 func allStartCells() []startCell {
+	return slices.Concat(cellsWithTwoReplicas(), cellsOfLateReturns(), cellsWithThreeReplicas())
+}
+
+// cellsWithTwoReplicas combines all dimensions. Every situation can occur with dedicated controllers. One that
+// can also occur among combined nodes has those on one Kafka version, and the versions take turns.
+func cellsWithTwoReplicas() []startCell {
 	disks := []cellDisk{
 		intactAfterStop, intactAfterKill, emptyDisk, oneOfTwoEmpty, earlierCopy, earlierSnapshot, lastRunSnapshot,
 		withoutTail, followerSnapshot,
@@ -94,7 +133,7 @@ func allStartCells() []startCell {
 			}
 			for _, peer := range []cellPeer{peerRunning, peerStopped} {
 				for q, quorum := range []cellQuorum{quorumLeads, quorumLeaderless, quorumDown} {
-					situation := startCell{disk: disk, place: place, peer: peer, quorum: quorum}
+					situation := startCell{disk: disk, place: place, peer: peer, quorum: quorum, replicas: 2}
 					cells = append(cells, cellsOfSituation(situation, d+p+q)...)
 				}
 			}
@@ -103,11 +142,56 @@ func allStartCells() []startCell {
 	return cells
 }
 
+// cellsOfLateReturns have disks that only a peer can tell from a crash, and no peer that answers in time.
+func cellsOfLateReturns() []startCell {
+	var cells []startCell
+	for _, place := range []cellPlace{onlyCandidate, unfencedLeader} {
+		cells = slices.Concat(cells,
+			cellsWithQuorum(startCell{disk: recentSnapshot, place: place, peer: peerStopped, replicas: 2}),
+			cellsWithQuorum(startCell{disk: withoutTail, place: place, peer: peerLate, replicas: 2}))
+	}
+	return cells
+}
+
+// cellsWithThreeReplicas have min.insync.replicas=2, as clusters in production do.
+func cellsWithThreeReplicas() []startCell {
+	var cells []startCell
+	add := func(place cellPlace, peer cellPeer, disks ...cellDisk) {
+		for _, disk := range disks {
+			cells = append(cells, cellsWithQuorum(startCell{disk: disk, place: place, peer: peer, replicas: 3})...)
+		}
+	}
+
+	for _, peer := range []cellPeer{peerRunning, peerStopped} {
+		add(onlyCandidate, peer, emptyDisk, earlierCopy, lastRunSnapshot, withoutTail)
+		add(unfencedLeader, peer, emptyDisk, earlierSnapshot, lastRunSnapshot, withoutTail)
+		add(fencedLast, peer, intactAfterKill, emptyDisk, earlierSnapshot, lastRunSnapshot, withoutTail)
+	}
+	add(fencedLast, peerStopped, recentSnapshot)
+	add(fencedLast, peerLate, withoutTail)
+	add(reassigning, peerRunning, intactAfterKill, lastRunSnapshot, withoutTail)
+	add(reassigning, peerStopped, emptyDisk)
+	return cells
+}
+
+// cellsWithQuorum completes a cell with a dedicated controller that leads, ensure, and each version.
+func cellsWithQuorum(cell startCell) []startCell {
+	cell.quorum = quorumLeads
+	cell.command = "ensure"
+	return sliceutil.Map(cellVersions, func(version string) startCell {
+		cell.version = version
+		return cell
+	})
+}
+
+// cellVersions elect leaders differently: only the second has eligible leader replicas.
+var cellVersions = []string{"3.9.2", newestVersion}
+
 // cellsOfSituation completes a cell with each version and command. turn selects the version that gets
 // combined nodes.
 func cellsOfSituation(cell startCell, turn int) []startCell {
 	var cells []startCell
-	for v, version := range []string{"3.9.2", newestVersion} {
+	for v, version := range cellVersions {
 		cell.version = version
 		cell.combined = (turn+v)%2 == 0 && canOccurWhenCombined(cell)
 		cell.command = "ensure"
@@ -128,41 +212,22 @@ func canOccurWhenCombined(cell startCell) bool {
 	return cell.quorum != quorumLeads // one voter is no majority
 }
 
-// A cellTwin is a start that must pass, and that gives the broker the same facts as a cell.
-type cellTwin string
+// readExcusedCells returns the names of the cells in which a start may lose records.
+func readExcusedCells(t *testing.T) []string {
+	t.Helper()
+	file := filepath.Join("testdata", "excused_starts.txt")
+	known := sliceutil.Map(allStartCells(), startCell.String)
 
-const (
-	noTwin cellTwin = ""
-
-	// twinNewCluster has never been formatted.
-	twinNewCluster cellTwin = "the first node of a new cluster is formatted"
-	// twinNoLaterRun has all disks as they were when the broker's disk was copied.
-	twinNoLaterRun cellTwin = "the broker has not run since the copy was taken"
-	// twinNoLaterRecords has a peer whose replica ends where that of the broker does.
-	twinNoLaterRecords cellTwin = "the broker has crashed, and the other replica has no more records"
-)
-
-// twin returns the reason for which the command may pass although the start loses records, if there is one.
-func (c startCell) twin() cellTwin {
-	if c.place == outOfSync {
-		return noTwin // Kafka elects the peer
-	}
-	if c.peer == peerRunning && c.disk != emptyDisk {
-		return noTwin // the disk has the address of the peer, which knows what was committed
-	}
-
-	switch c.disk {
-	case emptyDisk:
-		if c.command == "format" && c.quorum == quorumDown {
-			return twinNewCluster
+	var names []string
+	for line := range strings.Lines(mustReadFile(t, file)) {
+		name := strings.TrimSpace(line)
+		if name == "" || strings.HasPrefix(name, "#") {
+			continue
 		}
-	case earlierCopy, earlierSnapshot:
-		// Only the leader's metadata log shows the later run.
-		if c.quorum != quorumLeads {
-			return twinNoLaterRun
+		if !slices.Contains(known, name) {
+			t.Fatalf("%s lists %s, which is not a cell", file, name)
 		}
-	case lastRunSnapshot, followerSnapshot, withoutTail:
-		return twinNoLaterRecords
+		names = append(names, name)
 	}
-	return noTwin
+	return names
 }

@@ -36,8 +36,8 @@ const (
 	// recordsPerWrite is the size of each of the three or four writes of a history.
 	recordsPerWrite = 20
 
-	// The images of a cell, besides earlierImage and crashImage.
-	beforeCommandImage = "before-command"
+	// oldSnapshotAge is how long the broker runs after an old snapshot.
+	oldSnapshotAge = 5*time.Minute + 30*time.Second
 )
 
 // cellCluster is the cluster of one cell.
@@ -45,13 +45,20 @@ type cellCluster struct {
 	*randomCluster
 	cell startCell
 
-	broker, peer *node
-	acknowledged int // the records have the values 0, 1, 2 and so on
+	broker       *node
+	peers        []*node // in a reassignment, the last is the new replica
+	acknowledged int     // the records have the values 0, 1, 2 and so on
+
+	blocked        []*node // the nodes whose refusals the operator is following
+	hasWaited      bool    // other nodes have returned while the first command waited
+	wasPeerRefused bool
+	isPeerDamaged  bool // only outside the table
 }
 
 func newCellCluster(t *testing.T, host *sharedHost, cell startCell) *cellCluster {
 	t.Helper()
-	shape := clusterTopology{version: cell.version, voters: 1, brokers: 2}
+	shape := clusterTopology{version: cell.version, voters: 1, brokers: cell.replicas}
+	shape.spareBroker = cell.place == reassigning
 	switch {
 	case cell.combined:
 		shape = clusterTopology{version: cell.version, voters: 3, combined: true}
@@ -61,11 +68,19 @@ func newCellCluster(t *testing.T, host *sharedHost, cell startCell) *cellCluster
 
 	c := &cellCluster{randomCluster: newRandomCluster(t, host, shape), cell: cell}
 	c.broker = c.brokers[0]
-	c.peer = c.brokers[1]
+	c.peers = c.brokers[1:]
+	if cell.combined {
+		c.peers = c.peers[:1] // the third node has no replica
+	}
 	for _, n := range c.nodes {
 		n.set("replica.high.watermark.checkpoint.interval.ms", "500")
 		if cell.place == unfencedLeader {
 			n.set("broker.session.timeout.ms", "15000") // the command must run before the session ends
+		}
+		if cell.hasOldSnapshot() {
+			// A pause of the machine must not cause an election while the snapshot ages.
+			n.set("broker.session.timeout.ms", "15000")
+			n.set("controller.quorum.fetch.timeout.ms", "15000")
 		}
 	}
 	if cell.disk == oneOfTwoEmpty {
@@ -77,6 +92,9 @@ func newCellCluster(t *testing.T, host *sharedHost, cell startCell) *cellCluster
 	t.Cleanup(func() { c.abort(t, c.nodes...) })
 	return c
 }
+
+// replicas returns the brokers to which t-0 is assigned at first, in the order of their IDs.
+func (c *cellCluster) replicas() []*node { return c.brokers[:c.cell.replicas] }
 
 // liveThroughHistory leaves the cluster in the situation of its cell.
 func (c *cellCluster) liveThroughHistory(t *testing.T) {
@@ -97,10 +115,13 @@ func (c *cellCluster) liveThroughHistory(t *testing.T) {
 		c.resumeLeadership(t)
 	}
 	c.writeRecords(t)
-	if c.cell.disk == lastRunSnapshot || c.cell.disk == followerSnapshot {
+	if slices.Contains([]cellDisk{lastRunSnapshot, followerSnapshot, recentSnapshot}, c.cell.disk) {
 		c.captureDisks(t, earlierImage)
 	}
 	c.writeRecords(t)
+	if c.cell.hasOldSnapshot() {
+		time.Sleep(oldSnapshotAge)
+	}
 
 	switch c.cell.place {
 	case onlyCandidate:
@@ -109,6 +130,11 @@ func (c *cellCluster) liveThroughHistory(t *testing.T) {
 		c.stopAsLeader(t)
 	case outOfSync:
 		c.stopAsFollower(t)
+	case fencedLast:
+		c.crashAllBrokers(t)
+	case reassigning:
+		c.beginReassignment(t)
+		c.crashAllBrokers(t)
 	}
 	c.awaitQuorumState(t)
 	c.damageDisk(t)
@@ -118,13 +144,13 @@ func (c *cellCluster) createTopic(t *testing.T) {
 	t.Helper()
 	// A replica that leaves the ISR stays eligible on Kafka 4 only if the ISR becomes too small.
 	configs := map[string]string{"min.insync.replicas": "1"}
-	if c.cell.place == unfencedLeader {
+	if c.cell.place == unfencedLeader || c.cell.replicas == 3 {
 		configs["min.insync.replicas"] = "2"
 	}
 
-	client := connect(t, c.peer.address())
+	client := connect(t, c.peers[0].address())
 	defer client.Close()
-	replicas := []int32{int32(c.broker.id), int32(c.peer.id)}
+	replicas := assignmentOf(c.replicas()...)
 	if c.cell.disk == followerSnapshot {
 		slices.Reverse(replicas)
 	}
@@ -135,13 +161,13 @@ func (c *cellCluster) createTopic(t *testing.T) {
 func (c *cellCluster) resumeLeadership(t *testing.T) {
 	t.Helper()
 	c.startAndAwait(t, c.broker)
-	client := connect(t, c.peer.address())
+	client := connect(t, c.peers[0].address())
 	defer client.Close()
 
 	c.await(t, "the broker leads again", func() error {
 		partitions := kadm.TopicsSet{cellTopic: {0: {}}}
 		_, err := kadm.NewClient(client).ElectLeaders(requestContext(t), kadm.ElectPreferredReplica, partitions)
-		return errors.Join(err, c.checkPartition(c.broker, c.broker, c.peer))
+		return errors.Join(err, c.checkPartition(c.broker, c.replicas()...))
 	})
 }
 
@@ -149,17 +175,21 @@ func (c *cellCluster) resumeLeadership(t *testing.T) {
 // watermark.
 func (c *cellCluster) writeRecords(t *testing.T) {
 	t.Helper()
-	client := connect(t, c.peer.address(), kgo.MetadataMinAge(200*time.Millisecond), kgo.ProducerLinger(0))
+	client := connect(t, c.peers[0].address(), kgo.MetadataMinAge(200*time.Millisecond), kgo.ProducerLinger(0))
 	defer client.Close()
 	for range recordsPerWrite {
 		produce(t, client, cellTopic, strconv.Itoa(c.acknowledged))
 		c.acknowledged++
 	}
+	c.awaitHighWatermark(t, cellTopic)
+}
 
-	for _, n := range sliceutil.Filter([]*node{c.broker, c.peer}, c.isRunning) {
+func (c *cellCluster) awaitHighWatermark(t *testing.T, topic string) {
+	t.Helper()
+	for _, n := range sliceutil.Filter(c.replicas(), c.isRunning) {
 		c.await(t, "the replicas have saved the high watermark", func() error {
 			saved, err := os.ReadFile(filepath.Join(n.dataDisks()[0], "replication-offset-checkpoint"))
-			if !strings.Contains(string(saved), fmt.Sprintf("%s 0 %d\n", cellTopic, c.acknowledged)) {
+			if !strings.Contains(string(saved), fmt.Sprintf("%s 0 %d\n", topic, c.acknowledged)) {
 				return errors.Join(err, fmt.Errorf("node %d has saved %q", n.id, saved))
 			}
 			return nil
@@ -169,24 +199,65 @@ func (c *cellCluster) writeRecords(t *testing.T) {
 
 func (c *cellCluster) stopAsOnlyCandidate(t *testing.T) {
 	t.Helper()
-	c.stop(t, "shutdown", c.peer)
-	c.awaitPartition(t, c.broker, c.broker)
+	c.stopPeersInTurn(t, "shutdown")
 	c.stopBroker(t)
 
 	if c.cell.peer == peerRunning {
-		c.startAndAwait(t, c.peer)
+		c.startAndAwait(t, c.peers...)
 	}
-	if c.hasMajority() {
+	switch {
+	case c.cell.replicas == 3:
+		c.awaitOtherLeader(t) // on Kafka 4, the last peer to stop has remained eligible
+	case c.hasMajority():
 		c.awaitPartition(t, nil, c.broker)
 	}
 	c.crash(t, c.unwantedNodes()...)
+}
+
+// stopPeersInTurn leaves the broker as the only member of the ISR.
+func (c *cellCluster) stopPeersInTurn(t *testing.T, command string) {
+	t.Helper()
+	for inSync := c.replicas(); len(inSync) > 1; inSync = inSync[:len(inSync)-1] {
+		c.stop(t, command, inSync[len(inSync)-1])
+		c.awaitPartition(t, c.broker, inSync[:len(inSync)-1]...)
+	}
+}
+
+// crashAllBrokers leaves all disks as they are at one moment. The controller fences crashed brokers in the
+// order of their last heartbeats, so only the heartbeats end one after the other.
+func (c *cellCluster) crashAllBrokers(t *testing.T) {
+	t.Helper()
+	c.captureDisks(t, crashImage)
+	c.stopPeersInTurn(t, "abort")
+	c.abort(t, c.broker)
+	c.restoreDisks(t, crashImage, c.replicas()...)
+	c.awaitOtherLeader(t)
+
+	if c.cell.peer == peerRunning {
+		c.startAndAwait(t, c.peers...)
+	}
+}
+
+// beginReassignment replaces the last replica with a broker that is stopped, and so cannot catch up.
+func (c *cellCluster) beginReassignment(t *testing.T) {
+	t.Helper()
+	added := c.peers[len(c.peers)-1]
+	c.stop(t, "shutdown", added)
+
+	client := connect(t, c.broker.address())
+	defer client.Close()
+	reassignPartition(t, client, cellTopic, 0, assignmentOf(added, c.broker, c.peers[0])...)
+}
+
+func assignmentOf(nodes ...*node) []int32 {
+	return sliceutil.Map(nodes, func(n *node) int32 { return int32(n.id) })
 }
 
 // stopAsLeader stops the nodes before any controller can react.
 func (c *cellCluster) stopAsLeader(t *testing.T) {
 	t.Helper()
 	stopped := c.unwantedNodes()
-	isPowerFailure := c.cell.peer == peerStopped && c.cell.quorum == quorumLeads
+	isPowerFailure := c.cell.peer != peerRunning && c.cell.quorum == quorumLeads
 	if isPowerFailure {
 		stopped = c.nodes // a restarted controller lets a broker register before it has fenced that broker
 	}
@@ -204,10 +275,10 @@ func (c *cellCluster) stopAsLeader(t *testing.T) {
 func (c *cellCluster) stopAsFollower(t *testing.T) {
 	t.Helper()
 	c.stopBroker(t)
-	c.awaitPartition(t, c.peer, c.peer)
+	c.awaitPartition(t, c.peers[0], c.peers[0])
 	c.writeRecords(t)
 	if c.cell.peer == peerStopped {
-		c.stop(t, "shutdown", c.peer)
+		c.stop(t, "shutdown", c.peers...)
 	}
 	c.crash(t, c.unwantedNodes()...)
 }
@@ -230,7 +301,7 @@ func (c *cellCluster) runsInCell(n *node) bool {
 	switch {
 	case n == c.broker:
 		return false
-	case n == c.peer:
+	case slices.Contains(c.peers, n):
 		return c.cell.peer == peerRunning
 	case c.cell.quorum != quorumLeaderless:
 		return c.cell.quorum == quorumLeads
@@ -305,7 +376,7 @@ func (c *cellCluster) damageDisk(t *testing.T) {
 	switch c.cell.disk {
 	case emptyDisk, oneOfTwoEmpty:
 		wipeDisk(t, c.broker.dataDisks()[0])
-	case earlierCopy, earlierSnapshot, lastRunSnapshot, followerSnapshot:
+	case earlierCopy, earlierSnapshot, lastRunSnapshot, followerSnapshot, recentSnapshot:
 		c.restoreDisks(t, earlierImage, c.broker)
 	case withoutTail:
 		cutReplica(t, c.broker, 2*recordsPerWrite)
@@ -365,14 +436,14 @@ func (c *cellCluster) restoreDisks(t *testing.T, image string, nodes ...*node) {
 // for all running nodes, some of which may have been waiting for a leader.
 func (c *cellCluster) startAndAwait(t *testing.T, nodes ...*node) {
 	t.Helper()
-	c.launch(t, sliceutil.Reject(nodes, c.isRunning)...)
+	c.startAsService(t, nodes...)
 	if c.hasMajority() {
 		c.awaitStartup(t, sliceutil.Filter(c.nodes, c.isRunning)...)
 		c.awaitQuorumState(t)
 	}
 }
 
-// partition returns t-0 according to the disk of the last controller, which is neither of its replicas.
+// partition returns t-0 according to the disk of the last controller, which is none of its replicas.
 func (c *cellCluster) partition() (image.Partition, error) {
 	dir := c.controllers[len(c.controllers)-1].metadataLog()
 	log, err := metalog.OpenLog(os.DirFS(dir), ".", dir)
@@ -407,7 +478,7 @@ func (c *cellCluster) checkPartition(leader *node, inSync ...*node) error {
 		got = partition.ELR
 	}
 
-	want := sliceutil.Map(inSync, func(n *node) int32 { return int32(n.id) })
+	want := assignmentOf(inSync...)
 	if partition.Leader != wantLeader || !slices.Equal(slices.Sorted(slices.Values(got)), want) {
 		return fmt.Errorf("the partition is %+v, want leader %d and ISR %v", partition, wantLeader, want)
 	}
@@ -417,4 +488,16 @@ func (c *cellCluster) checkPartition(leader *node, inSync ...*node) error {
 func (c *cellCluster) awaitPartition(t *testing.T, leader *node, inSync ...*node) {
 	t.Helper()
 	c.await(t, "the partition has changed", func() error { return c.checkPartition(leader, inSync...) })
+}
+
+// awaitOtherLeader waits until the stopped broker has been fenced. t-0 may then have no leader.
+func (c *cellCluster) awaitOtherLeader(t *testing.T) {
+	t.Helper()
+	c.await(t, "the broker no longer leads", func() error {
+		partition, err := c.partition()
+		if err == nil && partition.Leader == int32(c.broker.id) {
+			return fmt.Errorf("the partition is %+v", partition)
+		}
+		return err
+	})
 }

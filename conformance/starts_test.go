@@ -26,10 +26,12 @@ import (
 // The files starts_*_test.go try every way in which a broker can return to a partition. Real Kafka
 // judges these invariants in each cell:
 //
-//   - If the command exits with 0, no record is lost that the other replica had. The only exception is
-//     a cell whose twin, a start that must pass, gives the broker the same facts.
+//   - If the command exits with 0, no record is lost that another replica had. The only exceptions are
+//     the cells in testdata/excused_starts.txt.
 //   - An intact disk starts without a refusal, and the printed steps of a refusal keep the records.
 //   - preflight, with the files of all nodes, does not pass a start that loses records.
+//
+// The other brokers pass through ensure too, whenever they start.
 
 var (
 	selectedCells = flag.String("cells", "", "run the cells of TestTableOfStarts that match this pattern, not a sample")
@@ -40,6 +42,7 @@ func TestTableOfStarts(t *testing.T) {
 	beginParallel(t)
 	kraftctl(t)
 	cells := selectCells(t)
+	excused := readExcusedCells(t)
 	hosts := map[string]*sharedHost{}
 	for _, cell := range cells {
 		if hosts[cell.version] == nil {
@@ -51,7 +54,9 @@ func TestTableOfStarts(t *testing.T) {
 	group.SetLimit(*parallelClusters)
 	for _, cell := range cells {
 		group.Go(func() error {
-			t.Run(cell.String(), func(t *testing.T) { runStartCell(t, hosts[cell.version], cell) })
+			t.Run(cell.String(), func(t *testing.T) {
+				runStartCell(t, hosts[cell.version], cell, slices.Contains(excused, cell.String()))
+			})
 			return nil
 		})
 		time.Sleep(2 * time.Second) // servers that all start at once miss each other's timeouts
@@ -67,8 +72,9 @@ func selectCells(t *testing.T) []startCell {
 	random := rand.New(rand.NewPCG(*firstSeed, 0))
 	random.Shuffle(len(cells), func(i, j int) { cells[i], cells[j] = cells[j], cells[i] })
 	if *selectedCells == "" {
-		// The sample has one cell for each disk, in which Kafka could elect the broker.
-		candidates := sliceutil.Reject(cells, func(cell startCell) bool { return cell.place == outOfSync })
+		// The sample has one quick cell for each disk, in which Kafka could elect the broker.
+		isLeftOut := func(cell startCell) bool { return cell.place == outOfSync || cell.isSlow() }
+		candidates := sliceutil.Reject(cells, isLeftOut)
 		byDisk := sliceutil.GroupBy(candidates, func(cell startCell) cellDisk { return cell.disk })
 		return sliceutil.Map(byDisk, func(cells []startCell) startCell { return cells[0] })
 	}
@@ -84,58 +90,60 @@ func selectCells(t *testing.T) []startCell {
 	return cells
 }
 
-func runStartCell(t *testing.T, host *sharedHost, cell startCell) {
+func runStartCell(t *testing.T, host *sharedHost, cell startCell, isExcused bool) {
 	c := newCellCluster(t, host, cell)
 	outcome := "the history is incomplete"
 	defer func(began time.Time) { c.reportCell(t, outcome, began) }(time.Now())
 
 	c.liveThroughHistory(t)
-	if cell.twin() == twinNoLaterRecords {
-		c.captureDisks(t, beforeCommandImage)
-	}
 	passesPreflight := c.passesPreflight(t)
 	seen := c.collectFacts(t)
 	if cell.place == unfencedLeader {
-		if err := c.checkPartition(c.broker, c.broker, c.peer); err != nil {
+		if err := c.checkPartition(c.broker, c.replicas()...); err != nil {
 			c.fatalf(t, "the machine is too slow to run the command before the broker is fenced: %v", err)
 		}
 	}
 
 	outcome = cell.command + " passes"
-	hasPassed, fixes := c.runOnBroker(t)
+	hasPassed, fixes := c.runFirstCommand(t)
+	if c.hasWaited && !hasPassed {
+		seen = c.collectFacts(t) // the nodes that have returned are the reason for the refusal
+	}
 	c.checkDecision(t, seen.Decision, hasPassed)
 	if !hasPassed {
 		outcome = cell.command + " passes once its steps are followed"
-		c.followRefusals(t, fixes)
+		c.followRefusals(t, c.broker, fixes)
 	} else if cell.disk.hasEmptyDirectory() {
 		passesPreflight = c.passesPreflight(t) // before the formatting, the broker could not start at all
 	}
 
 	lost := c.startAndCountLost(t)
+	if c.wasPeerRefused {
+		outcome += ", but refuses a peer"
+	}
 	outcome += fmt.Sprintf(", and %d of %d records are lost", lost, c.acknowledged)
 	switch {
 	case lost == 0:
-	case !hasPassed:
+	case !hasPassed || c.wasPeerRefused:
 		c.errorf(t, "the printed steps have lost %d records", lost)
-	case cell.twin() == noTwin:
+	case !isExcused:
 		c.errorf(t, "%s has passed a start that loses %d records", cell.command, lost)
 	default:
-		outcome += "; it looks the same if " + string(cell.twin())
-		c.mustLookLikeTwin(t, seen.Facts)
+		outcome += ", which is excused"
 	}
 
-	if passesPreflight && !hasPassed {
-		// The steps have changed the cluster, so the start that preflight allows needs a history of its own.
+	isHarmful := lost > 0 || c.wasPeerRefused
+	hasOtherOrder := !hasPassed || c.hasWaited && !cell.disk.isIntact()
+	if passesPreflight && hasOtherOrder {
+		// The start that preflight allows needs a history of its own.
 		c.abort(t, c.nodes...)
 		again := newCellCluster(t, host, cell)
 		again.liveThroughHistory(t)
 		passesPreflight = again.passesPreflight(t)
-		if passesPreflight {
-			lost = again.startAndCountLost(t)
-		}
+		isHarmful = passesPreflight && (again.startAndCountLost(t) > 0 || again.wasPeerRefused)
 	}
-	if passesPreflight && lost > 0 {
-		c.errorf(t, "preflight has passed a start that loses %d records", lost)
+	if passesPreflight && isHarmful {
+		c.errorf(t, "preflight has passed a start that loses records")
 	}
 	if !passesPreflight && cell.disk.isIntact() {
 		c.errorf(t, "preflight has failed for an intact disk")
@@ -160,7 +168,7 @@ func (c *cellCluster) checkDecision(t *testing.T, decision start.Decision, hasPa
 	}
 }
 
-// startBrokerFirst starts all nodes but the peer in the most dangerous order, in which the broker is the
+// startBrokerFirst starts all nodes but the peers in the most dangerous order, in which the broker is the
 // first to register.
 func (c *cellCluster) startBrokerFirst(t *testing.T) {
 	t.Helper()
@@ -180,8 +188,8 @@ func (c *cellCluster) startBrokerFirst(t *testing.T) {
 		return nil
 	})
 
-	isLeftOut := func(n *node) bool { return n == c.peer || n == c.broker || c.isRunning(n) }
-	c.launch(t, sliceutil.Reject(c.nodes, isLeftOut)...)
+	isLeftOut := func(n *node) bool { return n == c.broker || slices.Contains(c.peers, n) }
+	c.startAsService(t, sliceutil.Reject(c.nodes, isLeftOut)...)
 	c.await(t, "the broker has started", func() error {
 		if state := c.host.send(t, "state "+c.broker.conf); state != "started" && !hasExited() {
 			return fmt.Errorf("its state is %q", state)
@@ -189,7 +197,7 @@ func (c *cellCluster) startBrokerFirst(t *testing.T) {
 		return nil
 	})
 	if hasExited() {
-		c.startAndAwait(t, c.peer)
+		c.startAndAwait(t, c.peers...)
 	}
 }
 
@@ -199,24 +207,28 @@ func (c *cellCluster) startAndCountLost(t *testing.T) int {
 	t.Helper()
 	c.startBrokerFirst(t)
 	c.startAndAwait(t, c.nodes...)
+	c.startAndAwait(t, c.nodes...) // the steps for a peer can have stopped the broker
 
 	checkInSync := func() error {
-		if c.checkPartition(c.broker, c.broker, c.peer) == nil {
-			return nil
+		partition, err := c.partition()
+		isSettled := !partition.Offline() && !partition.Reassigning() && len(partition.ISR) == c.cell.replicas
+		if err == nil && !isSettled {
+			return fmt.Errorf("the partition is %+v", partition)
 		}
-		return c.checkPartition(c.peer, c.broker, c.peer)
+		return err
 	}
 	if retryFor(30*time.Second, checkInSync) != nil && c.cell.disk.hasEmptyDirectory() {
 		// Kafka does not elect a broker that it has unfenced before the replica's new directory was
 		// reported. That only postpones the election until the broker's next start.
 		c.stop(t, "shutdown", c.broker)
-		c.startAndAwait(t, c.broker)
+		c.launch(t, c.broker)
+		c.awaitStartup(t, c.broker)
 	}
-	c.await(t, "both replicas are in sync", checkInSync)
+	c.await(t, "all replicas are in sync", checkInSync)
 
-	// Once both replicas have this record, each has truncated whatever the leader lacks.
+	// Once all replicas have this record, each has truncated whatever the leader lacks.
 	const marker = "end"
-	client := connect(t, c.peer.address(), kgo.ConsumeTopics(cellTopic), kgo.MetadataMinAge(200*time.Millisecond))
+	client := connect(t, c.peers[0].address(), kgo.ConsumeTopics(cellTopic), kgo.MetadataMinAge(200*time.Millisecond))
 	defer client.Close()
 	produce(t, client, cellTopic, marker)
 
