@@ -98,6 +98,15 @@ func probeNames(
 	return append(names, literals...), isExhaustive
 }
 
+// RefusesAnyTopic reports whether a broker has denied the Describe permission for one of some topics.
+func (c *Cluster) RefusesAnyTopic(ctx context.Context, server string, topics []string) bool {
+	if len(topics) == 0 {
+		return false
+	}
+	access, _ := c.tryTopics(ctx, server, topics, false) // a failed request is no denial
+	return access == AccessRestricted
+}
+
 // tryTopics tests the Describe permission on topics. isExhaustive tells whether they stand for all names.
 func (c *Cluster) tryTopics(
 	ctx context.Context, server string, topics []string, isExhaustive bool,

@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -47,6 +48,9 @@ func (c *Cluster) ReplicaEnds(
 			response, err := newEpochProbe(pending).RequestWith(ctx, c.At(server))
 			if err != nil {
 				return ends, WorstError(listErr, err)
+			}
+			if isAnyTopicDenied(response) {
+				listErr = WorstError(listErr, fmt.Errorf("%s: %w", server, kerr.TopicAuthorizationFailed))
 			}
 			pending = narrowSearches(pending, response, ends)
 		}
@@ -153,6 +157,17 @@ func newConsumerFetch(
 	request.ReplicaID = -1 // a consumer
 	request.Topics = slices.Collect(maps.Values(topics))
 	return request
+}
+
+func isAnyTopicDenied(response *kmsg.FetchResponse) bool {
+	for _, topic := range response.Topics {
+		for _, answer := range topic.Partitions {
+			if answer.ErrorCode == kerr.TopicAuthorizationFailed.Code {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func answersOf(response *kmsg.FetchResponse) map[metadata.TopicIDPartition]kmsg.FetchResponseTopicPartition {

@@ -105,6 +105,7 @@ func (f *Forgetter) forgetNode(o omission, n facts.Node) *facts.Node {
 	forget(o, facts.KindLeaderComparison, &n.LeaderComparison)
 	forget(o, facts.KindLiveMetadata, &n.LaterRecords)
 	remove(o, facts.KindLiveMetadata, &n.StalledReplicas)
+	remove(o, facts.KindLiveMetadata, &n.AreStalledReplicasDenied)
 	remove(o, facts.KindLiveMetadata, &n.NewerBroker)
 	forget(o, facts.KindLiveMetadata, &n.KeptTopicConfigs)
 	forget(o, facts.KindNetwork, &n.Network)

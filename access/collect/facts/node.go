@@ -80,6 +80,10 @@ type Node struct {
 	// limited to the partitions for which a running broker reports that Kafka will elect this one.
 	StalledReplicas StalledReplicas `json:"stalledReplicas,omitempty"`
 
+	// AreStalledReplicasDenied is true if StalledReplicas may be incomplete without the live metadata,
+	// because a running broker has denied the Describe or Read permission for a topic.
+	AreStalledReplicasDenied bool `json:"stalledReplicasDenied,omitempty"`
+
 	// NewerBroker is collected for the only controller if it is about to start. It is nil unless a running
 	// broker has metadata that the controller's log lacks.
 	NewerBroker *NewerBroker `json:"newerBroker,omitempty"`

@@ -4,9 +4,12 @@ package online
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/access/kafka"
@@ -43,9 +46,30 @@ func QueryStalledReplicas(c *facts.Cluster, connector Connector) {
 	}
 	defer conn.Close()
 
-	if view, err := readFirstView(conn, access.options.Servers, n.ClusterID()); err == nil {
-		n.StalledReplicas = readStalledReplicas(conn, view, settings.NodeID)
+	view, err := readFirstView(conn, access.options.Servers, n.ClusterID())
+	if err != nil {
+		return
 	}
+	n.StalledReplicas, n.AreStalledReplicasDenied = readStalledReplicas(conn, view.Image, settings.NodeID)
+
+	// Replication needs only ClusterAction, and a broker silently omits the topics that a client may not
+	// describe. The requests that ClusterAction allows are answered only by a partition's leader.
+	unlisted := unlistedTopics(n.MetadataLog.Value.State.Image, view.Image, settings.NodeID)
+	if conn.RefusesAnyTopic(context.Background(), view.Server, unlisted) {
+		n.AreStalledReplicasDenied = true
+	}
+}
+
+// unlistedTopics returns the topics that view lacks, and that own replicates between broker and another.
+func unlistedTopics(own, view *image.Image, broker int32) []string {
+	isShared := func(p *image.Partition) bool { return len(p.Replicas) > 1 && slices.Contains(p.Replicas, broker) }
+	var names []string
+	for topic := range own.Topics.WithPlacement(isShared) {
+		if view.Topics.ByName(topic.Name) == nil {
+			names = append(names, topic.Name)
+		}
+	}
+	return slices.Compact(names)
 }
 
 // mayAskOtherBrokers reports whether n is a broker that no quorum leader has answered, and whose metadata
@@ -82,7 +106,7 @@ func hasMoved(n *facts.Node) bool {
 }
 
 // readFirstView returns the metadata of the first of servers that answers as a broker of the cluster.
-func readFirstView(conn *kafka.Cluster, servers []string, clusterID string) (*image.Image, error) {
+func readFirstView(conn *kafka.Cluster, servers []string, clusterID string) (*BrokerState, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), promptTimeout)
 	defer cancel()
 	first := kafka.First(ctx, servers, func(ctx context.Context, server string) (string, error) {
@@ -98,12 +122,14 @@ func readFirstView(conn *kafka.Cluster, servers []string, clusterID string) (*im
 
 	state := &BrokerState{Image: image.New()}
 	state.Server = first.Value
-	return state.Image, state.readImage(context.Background(), conn, withELR)
+	return state, state.readImage(context.Background(), conn, withELR)
 }
 
 // readStalledReplicas queries the brokers that view lists as running about the partitions that depend on
-// the stopped broker.
-func readStalledReplicas(conn *kafka.Cluster, view *image.Image, stopped int32) facts.StalledReplicas {
+// the stopped broker. isDenied is true if one of them has refused to answer about a topic.
+func readStalledReplicas(
+	conn *kafka.Cluster, view *image.Image, stopped int32,
+) (stalled facts.StalledReplicas, isDenied bool) {
 	byBroker := replicatedPartitionsByBroker(view.Topics.Unsettled(), func(p *image.Partition) bool {
 		if p.Offline() {
 			return p.IsCandidate(stopped)
@@ -117,15 +143,16 @@ func readStalledReplicas(conn *kafka.Cluster, view *image.Image, stopped int32) 
 	})
 
 	answers := make([]facts.StalledReplicas, len(running))
+	errs := make([]error, len(running))
 	sliceutil.ForEachConcurrently(running, maxConcurrentQueries, func(i int, id int32) {
 		server := view.Brokers[id].Endpoints[0].Address()
-		ends, _ := conn.ReplicaEnds(context.Background(), server, byBroker[id]) // any part helps
+		ends, err := conn.ReplicaEnds(context.Background(), server, byBroker[id]) // any part helps
+		errs[i] = err
 		answers[i] = queryWatermarks(conn, server, id, byBroker[id], ends)
 	})
 
-	var stalled facts.StalledReplicas
 	addStalledReplicas(&stalled, answers)
-	return stalled
+	return stalled, errors.Is(errors.Join(errs...), kerr.TopicAuthorizationFailed)
 }
 
 // queryWatermarks returns the replicas of a running broker whose high watermarks it reports. ends is its

@@ -80,7 +80,7 @@ func TestReadStalledReplicas(t *testing.T) {
 		test.partition.Replicas = []int32{stopped, running, other}
 		view.Topics.Put(topicID, "orders", []image.Partition{test.partition})
 
-		if got := readStalledReplicas(conn, view, stopped); !maps.Equal(got, test.want) {
+		if got, _ := readStalledReplicas(conn, view, stopped); !maps.Equal(got, test.want) {
 			t.Errorf("%s: readStalledReplicas(%+v) = %+v, want %+v", test.name, test.partition, got, test.want)
 		}
 	}

@@ -18,6 +18,12 @@ func checkStalledReplicas(p *check.Pass, n *check.Node) {
 	if p.MetadataSource == check.FromLiveCluster {
 		return // leadershipRiskOf uses the same facts
 	}
+	if n.Facts.AreStalledReplicasDenied {
+		p.SkipWithFix("whether a running broker has topic records that "+n.Title()+" lacks",
+			"the principal of the inter-broker listener lacks the Describe or Read permission on the topics",
+			finding.Fixf("Grant both permissions to that principal. Until then, start the controllers before %s.",
+				n.Title()))
+	}
 	if len(n.Facts.StalledReplicas) == 0 {
 		return
 	}
