@@ -27,14 +27,18 @@ func (r *Request) awaitLeader(ctx context.Context, cluster *facts.Cluster, polic
 	}
 
 	title := node.Settings().Title()
-	r.Env.Notes.Note(fmt.Sprintf("the quorum has no reachable leader, which %s needs in order to start", title),
-		fmt.Sprintf("Waiting up to %s to check that the disks of %s are current. Without a leader, that check "+
-			"will be skipped.", r.Wait, title))
-	waited := r.Env.Now().Sub(started)
-	for isWaiting := true; isWaiting && waited < r.Wait; waited = r.Env.Now().Sub(started) {
-		isWaiting = r.Env.Sleep(ctx, queryInterval) == nil && lacksLeader()
+	r.Env.Notes.Note(fmt.Sprintf("the quorum has no reachable leader that could show whether the disks of %s are "+
+		"current", title),
+		fmt.Sprintf("Waiting up to %s for a leader. After that time, %s may start without the check.", r.Wait, title))
+	for r.Env.Now().Sub(started) < r.Wait {
+		if r.Env.Sleep(ctx, queryInterval) != nil || !lacksLeader() {
+			break
+		}
 	}
-	r.Wait = max(r.Wait-waited, 0).Truncate(time.Second)
+
+	// A leader that is elected late still needs the time to fence the stopped broker.
+	remaining := (r.Wait - r.Env.Now().Sub(started)).Truncate(time.Second)
+	r.Wait = max(remaining, min(r.Wait, fencingTimeout))
 }
 
 // canAwaitLeader reports whether a node has data that could be outdated, and loses nothing by waiting.

@@ -89,9 +89,9 @@ func (c *Cluster) LacksLeader(ctx context.Context, limit time.Duration) bool {
 		return false
 	}
 	l := leader{cluster: c}
-	err := l.discoverPromptly(ctx, limit)
-	if err != nil {
-		return !IsClientError(err) && !IsDeclined(err) && RejectionOf(err) == nil
+	if err := l.discoverPromptly(ctx, limit); err != nil {
+		isPermanent := IsClientError(err) || IsDeclined(err) || RejectionOf(err) != nil
+		return !isPermanent
 	}
 
 	// A new leader serves nothing until it has committed a record.

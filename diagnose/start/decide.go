@@ -256,7 +256,8 @@ func failedGuardHazard(n *facts.Node, guard check.FailedGuard) check.Hazard {
 func isAcceptedLoss(hazard check.Hazard, policy Policy) bool {
 	var accepted []string
 	switch hazard.Rule {
-	case replicadiff.LastReplica.Slug, partitions.TieredReplicaLost.Slug, partitions.DiskOutdated.Slug:
+	case replicadiff.LastReplica.Slug, partitions.TieredReplicaLost.Slug, partitions.DiskOutdated.Slug,
+		partitions.UnflushedRecords.Slug:
 		accepted = policy.AcceptedLosses
 	case replicas.StrayReplica.Slug:
 		accepted = policy.AcceptedStrays

@@ -23,7 +23,8 @@ import (
 
 // TestNoReportStopsANeededVoter takes each voter of each scenario and recorded start down in turn, and
 // passes every subset of the nodes' files. No fix of doctor may then stop or restart one of the
-// remaining voters, unless its next step starts the missing one. preflight and ensure do not collect the state of the voters.
+// remaining voters, unless its next step starts the missing one. preflight and ensure do not collect the
+// state of the voters.
 func TestNoReportStopsANeededVoter(t *testing.T) {
 	paths, err := filepath.Glob("../check/testdata/scenarios/*.txtar")
 	if err != nil || len(paths) == 0 {

@@ -212,7 +212,8 @@ var (
 		ReliesOn: []*Fact{OtherReplicaCanLead, BrokerCannotBeElected},
 	}
 
-	// CopyReplica takes the place of an election when no quorum can form without the broker.
+	// CopyReplica takes the place of an election when no quorum can form without the broker, or when the
+	// broker with the records must not start either.
 	CopyReplica = &Procedure{
 		Name:     "copy-replica",
 		Action:   "While both brokers are stopped, replace a replica with a copy of the most up-to-date replica.",

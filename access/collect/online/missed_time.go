@@ -72,15 +72,16 @@ func fencingOf(record metadata.Record) (change fencing, found bool) {
 
 	switch record := record.(type) {
 	case *metadata.RegisterBrokerRecord:
-		return fencing{record.BrokerId, record.BrokerEpoch, record.Fenced}, true
+		return fencing{broker: record.BrokerId, epoch: record.BrokerEpoch, isFenced: record.Fenced}, true
 	case *metadata.BrokerRegistrationChangeRecord:
-		return fencing{record.BrokerId, record.BrokerEpoch, record.Fenced == fence}, record.Fenced != unchanged
+		change = fencing{broker: record.BrokerId, epoch: record.BrokerEpoch, isFenced: record.Fenced == fence}
+		return change, record.Fenced != unchanged
 	case *metadata.FenceBrokerRecord:
-		return fencing{record.Id, record.Epoch, true}, true
+		return fencing{broker: record.Id, epoch: record.Epoch, isFenced: true}, true
 	case *metadata.UnfenceBrokerRecord:
-		return fencing{record.Id, record.Epoch, false}, true
+		return fencing{broker: record.Id, epoch: record.Epoch, isFenced: false}, true
 	case *metadata.UnregisterBrokerRecord:
-		return fencing{record.BrokerId, record.BrokerEpoch, true}, true
+		return fencing{broker: record.BrokerId, epoch: record.BrokerEpoch, isFenced: true}, true
 	default:
 		return fencing{}, false
 	}

@@ -3,17 +3,19 @@
 package online
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/access/kafka"
 	"github.com/kraftctl/kraftctl/access/quorum"
-	"github.com/kraftctl/kraftctl/inspect/timeline"
 	"github.com/kraftctl/kraftctl/internal/identity"
+	"github.com/kraftctl/kraftctl/internal/recoveryepoch"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
@@ -29,21 +31,58 @@ func QueryBrokersOfOnlyController(c *facts.Cluster, connector Connector) {
 	if !found {
 		return
 	}
-	own := n.MetadataLog.Value
-	brokers := brokersToCompare(own, n.Settings().NodeID)
+
+	// A list of all topics is large, so only the listeners of brokers that are ahead are asked, one at a time.
+	ahead := findListenersAhead(connector, n)
+	if len(ahead) > 0 {
+		Sleep(context.Background(), idleQuorumPause)
+	}
+	for _, listener := range ahead {
+		listed, isStalled := listStalledTopics(connector, listener, n.ClusterID())
+		if isStalled && len(listed) > 0 {
+			n.NewerBroker = compareWithBroker(n.MetadataLog.Value.State.Image, listener.broker, listed)
+			return
+		}
+	}
+}
+
+// A brokerListener is one way to reach a broker.
+type brokerListener struct {
+	broker  int32
+	options kafka.Options // with a single server
+	offset  int64         // the last metadata record that the broker had applied, or -1
+}
+
+// findListenersAhead returns the listeners of the brokers that have applied a record after the end of the
+// controller's log, with the most up-to-date broker first. The controller flushes each record before it
+// commits it, so an intact log has no such broker.
+func findListenersAhead(connector Connector, controller *facts.Node) []brokerListener {
+	own := controller.MetadataLog.Value
+	var listeners []brokerListener
+	for _, broker := range brokersToCompare(own, controller.Settings().NodeID) {
+		for _, options := range optionsForBroker(controller.Settings(), broker) {
+			listeners = append(listeners, brokerListener{broker: broker.ID, options: options, offset: -1})
+		}
+	}
 
 	ctx, cancel := context.WithTimeout(context.Background(), promptTimeout)
 	defer cancel()
-	newer := make([]*facts.NewerBroker, len(brokers))
-	sliceutil.ForEachConcurrently(brokers, maxConcurrentQueries, func(i int, broker *image.Broker) {
-		for _, options := range optionsForBroker(n.Settings(), broker) {
-			if listed, ok := listTopics(ctx, connector, options, n.ClusterID()); ok {
-				newer[i] = compareWithBroker(own, broker.ID, listed)
-				return
-			}
+	sliceutil.ForEachConcurrently(listeners, maxConcurrentQueries, func(i int, listener brokerListener) {
+		conn, err := connector.Connect(listener.options)
+		if err != nil {
+			return
+		}
+		defer conn.Close()
+
+		// A broker in ZooKeeper mode, as after the rollback of a migration, reports no offset.
+		if offset, err := conn.MetadataOffset(ctx, listener.options.Servers[0]); err == nil {
+			listeners[i].offset = offset
 		}
 	})
-	n.NewerBroker, _ = sliceutil.Find(newer, func(broker *facts.NewerBroker) bool { return broker != nil })
+
+	ahead := sliceutil.Filter(listeners, func(l brokerListener) bool { return l.offset >= own.EndOffset })
+	slices.SortStableFunc(ahead, func(a, b brokerListener) int { return cmp.Compare(b.offset, a.offset) })
+	return ahead
 }
 
 // isStoppedOnlyController reports whether n will elect itself, and its log has the addresses of its brokers.
@@ -81,8 +120,8 @@ func hasControllerMoved(n *facts.Node) bool {
 
 // brokersToCompare returns the registered brokers whose metadata can come only from the controller's log.
 func brokersToCompare(own *facts.MetadataLog, controller int32) []*image.Broker {
-	isRecovered := timeline.IsRecoveryBetween(0, own.EndEpoch)
-	if timeline.IsRecoveryBetween(own.EndEpoch-1, own.EndEpoch) {
+	isRecovered := recoveryepoch.IsBetween(0, own.EndEpoch)
+	if recoveryepoch.IsSeed(own.EndEpoch) {
 		return nil // the log ends with a recovery, whose plan has decided what to give up
 	}
 
@@ -109,65 +148,68 @@ func optionsForBroker(controller *config.Node, broker *image.Broker) []kafka.Opt
 	asController.Role = kafka.Broker
 	controllerProtocol := controller.ProtocolMap[controller.ControllerListenerName()]
 
+	// The credentials go only to the inter-broker listener if the file names one.
+	isInterBroker := func(e image.Endpoint) bool { return strings.EqualFold(e.Name, controller.InterBrokerListenerName) }
+	knowsInterBroker := slices.ContainsFunc(broker.Endpoints, isInterBroker)
+
 	var all []kafka.Options
 	for _, endpoint := range broker.Endpoints {
-		var options kafka.Options
-		switch protocol := image.ProtocolName(endpoint.Protocol); {
-		case protocol == "PLAINTEXT":
-			options = kafka.Options{Role: kafka.Broker, KeepsProperties: true}
-		case strings.EqualFold(endpoint.Name, controller.InterBrokerListenerName):
-			options = asPeer
-		case protocol == controllerProtocol:
-			options = asController
-		default:
+		add := func(options kafka.Options) {
+			options.Servers = []string{endpoint.Address()}
+			all = append(all, options)
+		}
+		protocol := image.ProtocolName(endpoint.Protocol)
+		if protocol == "PLAINTEXT" {
+			add(kafka.Options{Role: kafka.Broker, KeepsProperties: true})
 			continue
 		}
-		options.Servers = []string{endpoint.Address()}
-		all = append(all, options)
+		if isInterBroker(endpoint) {
+			add(asPeer)
+		}
+		if protocol == controllerProtocol && (isInterBroker(endpoint) || !knowsInterBroker) {
+			add(asController)
+		}
 	}
 	return all
 }
 
-// A topicList is what a broker has reported of its metadata.
-type topicList struct {
-	topics []kmsg.MetadataResponseTopic
-	offset int64 // the broker had applied at least this record
-}
+// idleQuorumPause is longer than an active controller goes without writing a record, by default.
+const idleQuorumPause = 1500 * time.Millisecond
 
-// listTopics returns false unless the server in options is a KRaft broker of the cluster, and answers
-// before ctx ends. A broker that has answered may then take longer for a large list.
-func listTopics(ctx context.Context, connector Connector, options kafka.Options, clusterID string) (topicList, bool) {
-	conn, err := connector.Connect(options)
+// listStalledTopics returns the topics of a broker of the cluster. isStalled is false if the broker does not
+// answer, or still receives metadata. Another controller is then running, and the disk is only a copy of it.
+func listStalledTopics(
+	connector Connector, listener brokerListener, clusterID string,
+) (topics []kmsg.MetadataResponseTopic, isStalled bool) {
+	conn, err := connector.Connect(listener.options)
 	if err != nil {
-		return topicList{}, false
+		return nil, false
 	}
 	defer conn.Close()
 
-	server := options.Servers[0]
-	offset, err := conn.MetadataOffset(ctx, server)
-	if err != nil || offset < 0 {
-		return topicList{}, false // after the rollback of a migration, the broker has its metadata from ZooKeeper
+	ctx := context.Background()
+	server := listener.options.Servers[0]
+	if offset, err := conn.MetadataOffset(ctx, server); err != nil || offset != listener.offset {
+		return nil, false
 	}
-	listed, err := conn.Metadata(context.WithoutCancel(ctx), server)
-	if err != nil || listed.ClusterID == nil || !identity.SameCluster(*listed.ClusterID, clusterID) {
-		return topicList{}, false
+	listed, err := conn.Metadata(ctx, server)
+	if err != nil || listed.ClusterID == nil {
+		return nil, false
 	}
-	return topicList{topics: listed.Topics, offset: offset}, true
+	return listed.Topics, identity.SameCluster(*listed.ClusterID, clusterID)
 }
 
-// compareWithBroker returns what own proves never to have had, or nil if there is nothing.
-func compareWithBroker(own *facts.MetadataLog, broker int32, listed topicList) *facts.NewerBroker {
+// compareWithBroker returns what own has never had, or nil if there is nothing. The broker must be ahead of
+// own, so that it cannot list a topic that own has deleted.
+func compareWithBroker(own *image.Image, broker int32, listed []kmsg.MetadataResponseTopic) *facts.NewerBroker {
 	newer := facts.NewerBroker{ID: broker}
-	for _, reported := range listed.topics {
+	for _, reported := range listed {
 		if reported.ErrorCode != 0 || reported.Topic == nil {
 			continue
 		}
-		topic := own.State.Topics.ByID(reported.TopicID)
+		topic := own.Topics.ByID(reported.TopicID)
 		if topic == nil {
-			// A broker that is behind the log can still list a topic that the log has deleted.
-			if listed.offset >= own.EndOffset {
-				newer.Topics = append(newer.Topics, *reported.Topic)
-			}
+			newer.Topics = append(newer.Topics, *reported.Topic)
 			continue
 		}
 

@@ -40,7 +40,8 @@ func checkNewerBroker(p *check.Pass, n *check.Node) {
 		f = f.WithEvidence(fmt.Sprintf("topics that %s lacks: %s", n.Title(), text.JoinFirstTen(newer.Topics)))
 	}
 	if len(newer.Partitions) > 0 {
-		f = f.WithEvidence("partitions with a later leader epoch: " + text.JoinFirstTen(newer.Partitions))
+		f = f.WithEvidence(fmt.Sprintf("partitions for which broker %d has a later leader epoch: %s",
+			newer.ID, text.JoinFirstTen(newer.Partitions)))
 	}
 	f.Why = "The disk is an old copy. If the node starts, the running brokers will exit, and the cluster will " +
 		"lose the newer topics and leader changes."
@@ -56,15 +57,16 @@ func newerBrokerFix(p *check.Pass, n *check.Node) finding.Fix {
 
 	self := []int32{n.NodeID}
 	recovery := advice.NewQuorumRecovery(p.Cluster, self, self)
-	plan := recovery.PlanStep("Replace SOURCES with the configuration files of all other brokers, as "+
+	plan := recovery.PlanStep("Replace SOURCES with the configuration files of all dedicated brokers, as "+
 		"ssh://HOST/PATH for other machines. "+advice.FollowPlan, "SOURCES")
 	if len(p.Cluster.AllPods()) > 0 || hasAllBrokers(p, n) {
 		plan = recovery.PlanStep(advice.FollowPlan)
 	}
 
 	return n.ForbidStart().Then(stopForRecovery(p.Cluster, stopService)).
-		Casef("If you have a newer copy of the disk").Thenf("Mount that copy instead.").
-		Casef("Otherwise").Thenf("Stop all brokers.").Does(finding.Stop()).Then(plan)
+		Casef("If you have a newer copy of the disk").Thenf("Mount that copy instead, and start the service again.").
+		Casef("Otherwise").Thenf("Kill all brokers, because a graceful shutdown would wait for the controller.").
+		Does(finding.Stop()).Then(plan)
 }
 
 // hasAllBrokers reports whether each broker in the metadata log of n was passed.

@@ -74,7 +74,7 @@ func copyFromHeldBackFix(p *check.Pass, n *check.Node, names []string) finding.F
 		}
 	}
 
-	copies := copyReplicasFix(p, n, toCopy, "each of these brokers must start after another")
+	copies := copyReplicasFix(p, n, toCopy, "each broker lacks records that another has")
 	if len(unknown) == 0 || copies.IsEmpty() {
 		return copies
 	}
