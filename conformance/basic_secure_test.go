@@ -166,6 +166,7 @@ func checkWaitEndsAtOnce(t *testing.T, controller *node, expired, asBob string) 
 	}
 	const servers = "controller.quorum.bootstrap.servers"
 	broker.set(servers, controller.controllerAddress())
+	broker.writeConf(t)
 	broker.format(t)
 	mustWriteFile(t, filepath.Join(broker.logDir, "recovery-point-offset-checkpoint"), "0\n0\n", 0o644)
 

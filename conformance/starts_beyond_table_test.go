@@ -3,6 +3,7 @@
 package conformance
 
 import (
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -21,8 +22,9 @@ import (
 
 // This file has the starts that use the cluster of a cell, but do not fit the table.
 
-// startCellCluster runs a dedicated controller and two brokers, with one write in t-0.
-func startCellCluster(t *testing.T, version string, disk cellDisk) *cellCluster {
+// startCellCluster runs a dedicated controller and two brokers, with one write in t-0. settings has
+// pairs of keys and values for all nodes.
+func startCellCluster(t *testing.T, version string, disk cellDisk, settings ...string) *cellCluster {
 	t.Helper()
 	cell := startCell{disk: disk, place: unfencedLeader, version: version, replicas: 2, command: "ensure"}
 	cell.quorum = quorumLeads
@@ -34,6 +36,12 @@ func startCellCluster(t *testing.T, version string, disk cellDisk) *cellCluster 
 		}
 	})
 
+	for _, n := range c.nodes {
+		for pair := range slices.Chunk(settings, 2) {
+			n.set(pair[0], pair[1])
+		}
+		n.writeConf(t)
+	}
 	c.format(t)
 	c.bootstrap(t, c.nodes...)
 	c.createTopic(t)
@@ -53,7 +61,7 @@ func (c *cellCluster) addTopic(t *testing.T, name string, replicas ...*node) {
 	c.awaitHighWatermark(t, name)
 }
 
-// TestBrokersLackEachOthersRecords follows the steps for two brokers that have each lost the end of the
+// TestBrokersLackEachOthersRecords follows the steps for two brokers that have each lost records of the
 // partition that they led.
 func TestBrokersLackEachOthersRecords(t *testing.T) {
 	requireFullSuite(t)
@@ -61,10 +69,10 @@ func TestBrokersLackEachOthersRecords(t *testing.T) {
 	tests := []struct {
 		name      string
 		version   string
-		isFlushed bool // the brokers stop cleanly, so neither may start first
+		isDeleted bool // the records are lost after a clean stop, so neither broker may start first
 	}{
-		{"flushed records", "3.9.2", true},
-		{"flushed records", newestVersion, true},
+		{"deleted segments", "3.9.2", true},
+		{"deleted segments", newestVersion, true},
 		{"unflushed records", newestVersion, false},
 	}
 	for _, test := range tests {
@@ -74,18 +82,27 @@ func TestBrokersLackEachOthersRecords(t *testing.T) {
 			peer := c.peers[0]
 			c.addTopic(t, "u", peer, c.broker)
 
-			if test.isFlushed {
+			segments := []string{
+				filepath.Join(c.broker.logDir, cellTopic+"-0", metalog.SegmentName(0)),
+				filepath.Join(peer.logDir, "u-0", metalog.SegmentName(0)),
+			}
+			if test.isDeleted {
 				c.abort(t, c.nodes...)
 				c.launchUntil(t, loadedMetadata, c.controllers...)
 			} else {
 				c.crashAllBrokers(t)
 			}
-			cutReplica(t, c.broker, recordsPerWrite/2)
-			cutSegment(t, filepath.Join(peer.logDir, "u-0", metalog.SegmentName(0)), recordsPerWrite/2)
+			for _, segment := range segments {
+				if test.isDeleted {
+					mustRemoveAll(t, segment)
+				} else {
+					cutSegment(t, segment, recordsPerWrite/2)
+				}
+			}
 
 			follows(t, risky.CopyReplica, risky.ElectUncleanLeader)
 			c.isPeerDamaged = true
-			c.startAndAwait(t, c.broker)
+			c.passEnsure(t, c.broker)
 			if lost := c.startAndCountLost(t); lost > 0 || !c.wasPeerRefused {
 				t.Errorf("t-0 has lost %d records, and the peer was refused = %t; want 0 and true",
 					lost, c.wasPeerRefused)
@@ -146,6 +163,9 @@ func TestOnlyControllerGetsOldDisk(t *testing.T) {
 				c.stop(t, "shutdown", c.broker)
 				c.resumeLeadership(t)
 			}
+			drill := "log.dirs=" + c.path(earlierImage, controller.name(), filepath.Base(controller.logDir))
+			c.ensure(t, controller, "--set", drill).mustSucceed(t, "ensure on a copy while the original is running")
+
 			c.crash(t, controller)
 			c.ensure(t, controller).mustSucceed(t, "ensure after a crash")
 
@@ -205,6 +225,62 @@ func TestOnlyControllerStartsBesideStaleBroker(t *testing.T) {
 			}
 			c.ensure(t, controller).mustSucceed(t, "ensure")
 			c.launchUntil(t, loadedMetadata, controller)
+		})
+	}
+}
+
+// TestBrokersMayNotReadTopics restores a broker's disk while the quorum is down. The brokers' principal may
+// replicate, which does not require the permissions with which ensure compares the replicas.
+func TestBrokersMayNotReadTopics(t *testing.T) {
+	requireFullSuite(t)
+	t.Parallel()
+	const unchecked = "lacks the Describe or Read permission"
+	tests := []struct {
+		allowed  kadm.ACLOperation
+		wantCode int
+		wantText string
+	}{
+		{kadm.OpDescribeConfigs, exitOK, unchecked},
+		{kadm.OpDescribe, exitOK, unchecked},
+		{kadm.OpRead, exitProblem, "is missing committed topic records"}, // Read implies Describe
+	}
+	for _, test := range tests {
+		t.Run(test.allowed.String(), func(t *testing.T) {
+			beginParallel(t)
+			c := startCellCluster(t, newestVersion, earlierSnapshot,
+				"allow.everyone.if.no.acl.found", "true", "super.users", "User:admin",
+				"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
+			c.captureDisks(t, earlierImage)
+			c.writeRecords(t)
+
+			c.crashAllBrokers(t)
+			c.startAndAwait(t, c.peers...)
+
+			// Once a resource has an ACL, it allows only the listed operations.
+			admin := kadm.NewClient(connect(t, c.peers[0].address()))
+			anonymous := func() *kadm.ACLBuilder {
+				return kadm.NewACLs().ResourcePatternType(kadm.ACLPatternLiteral).Allow("User:ANONYMOUS")
+			}
+			for _, acl := range []*kadm.ACLBuilder{
+				anonymous().Topics(cellTopic).Operations(test.allowed),
+				anonymous().Clusters().Operations(kadm.OpClusterAction),
+			} {
+				if created, err := admin.CreateACLs(requestContext(t), acl); err != nil || created[0].Err != nil {
+					t.Fatalf("cannot create an ACL: %+v, %v", created, err)
+				}
+			}
+			c.await(t, "the peer enforces the ACLs", func() error {
+				if _, err := admin.DescribeBrokerLogDirs(requestContext(t), int32(c.peers[0].id), nil); err == nil {
+					return errors.New("it still describes its log directories")
+				}
+				return nil
+			})
+			c.crash(t, c.controllers...)
+			c.restoreDisks(t, earlierImage, c.broker)
+
+			if got := c.ensure(t, c.broker); got.code != test.wantCode || !strings.Contains(got.stderr, test.wantText) {
+				t.Errorf("ensure: want exit code %d and %q, got %v", test.wantCode, test.wantText, got)
+			}
 		})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -58,7 +59,10 @@ func (c *cellCluster) commandFor(n *node) []string {
 func (c *cellCluster) runFirstCommand(t *testing.T) (hasPassed bool, fixes []finding.Fix) {
 	t.Helper()
 	args := c.commandFor(c.broker)
-	if c.cell.bootsFirst() {
+	switch {
+	case c.cell.bootsFirst() && c.cell.disk.isIntact():
+		args = append(args, "--wait", "1h") // only the return of the leader can end this wait in time
+	case c.cell.bootsFirst():
 		args = append(args, "--wait", "1m") // as in deploy/systemd
 	}
 
@@ -66,7 +70,10 @@ func (c *cellCluster) runFirstCommand(t *testing.T) (hasPassed bool, fixes []fin
 	shell := append([]string{"-c", `exec "$@" >"$0"`, stdout, c.binary}, args...)
 	command := startProgram(t, c.path(operatorDir), c.path("first-command.log"), "sh", shell)
 	defer command.kill()
-	for ; !command.hasExited(); time.Sleep(50 * time.Millisecond) {
+	for began := time.Now(); !command.hasExited(); time.Sleep(50 * time.Millisecond) {
+		if time.Since(began) > 2*waitTimeout {
+			c.fatalf(t, "the command is still waiting: %s", mustReadFile(t, command.log))
+		}
 		returning := c.awaitedNodes(mustReadFile(t, command.log))
 		if len(returning) > 0 {
 			c.hasWaited = true
@@ -140,7 +147,9 @@ func (c *cellCluster) passEnsure(t *testing.T, n *node) {
 	if hasPassed {
 		return
 	}
-	isHarmless := n != c.broker && !c.isPeerDamaged && !c.isRunning(c.broker)
+	partition, err := c.partition()
+	mayElectBroker := err == nil && c.isRunning(c.broker) && partition.Offline()
+	isHarmless := n != c.broker && !c.isPeerDamaged && !mayElectBroker
 	if isHarmless || c.cell.disk.isIntact() {
 		c.fatalf(t, "ensure has refused node %d, whose start is harmless: %q", n.id, fixes)
 	}
@@ -200,7 +209,7 @@ func (c *cellCluster) followFix(t *testing.T, fix finding.Fix) (hasActed bool) {
 		for _, step := range option.Steps {
 			c.logf(t, "step: %s", step.Text)
 			if strings.Contains(step.Text, "can be started, do that first") {
-				return c.startNamed(t, nil) // the next refusal replaces the remaining steps
+				return c.startNamed(t, brokersIn(step.Text)) // the next refusal replaces the remaining steps
 			}
 			if strings.Contains(step.Text, "must in turn wait for") && len(c.blocked) > 1 {
 				return c.followDoctor(t, c.blocked)
@@ -209,6 +218,18 @@ func (c *cellCluster) followFix(t *testing.T, fix finding.Fix) (hasActed bool) {
 		}
 	}
 	return hasActed
+}
+
+// brokersIn returns the IDs in the first sentence of a step.
+func brokersIn(text string) []int32 {
+	sentence, _, _ := strings.Cut(text, ". ")
+	var ids []int32
+	for word := range strings.FieldsSeq(sentence) {
+		if id, err := strconv.ParseInt(strings.TrimSuffix(word, ","), 10, 32); err == nil {
+			ids = append(ids, int32(id))
+		}
+	}
+	return ids
 }
 
 // followDoctor copies the replicas as doctor prints it for the files of some nodes.

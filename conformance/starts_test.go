@@ -123,6 +123,8 @@ func runStartCell(t *testing.T, host *sharedHost, cell startCell, isExcused bool
 	}
 	outcome += fmt.Sprintf(", and %d of %d records are lost", lost, c.acknowledged)
 	switch {
+	case lost == 0 && isExcused:
+		outcome += ", although that is excused" // in some cells, the loss depends on which broker is fenced last
 	case lost == 0:
 	case !hasPassed || c.wasPeerRefused:
 		c.errorf(t, "the printed steps have lost %d records", lost)

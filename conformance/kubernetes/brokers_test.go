@@ -76,6 +76,32 @@ func addAndRemoveBrokers(t *testing.T, ns *namespace) {
 	}
 }
 
+// TestBrokersBootBeforeVoters restarts all pods, and lets the voters return only once the brokers' init
+// containers are waiting for them.
+func TestBrokersBootBeforeVoters(t *testing.T) {
+	skipIfShort(t)
+	ns := startExample(t)
+	ns.addBrokers(t)
+	ns.writeRecords(t, 500)
+	ns.awaitReplicated(t)
+
+	ns.stopNow(t)
+	ns.replacePods(t, "--selector=app=kafka-broker", "--now")
+	eventually(t, "ensure waits for a leader", func() error {
+		logs := ns.kubectl("logs", "kafka-broker-100", "--container=ensure")
+		if !strings.Contains(logs.stdout, "the quorum has no reachable leader") {
+			return logs.unexpected()
+		}
+		return nil
+	})
+
+	ns.kubectl("scale", "statefulset/kafka", fmt.Sprintf("--replicas=%d", exampleReplicas)).mustSucceed(t)
+	ns.awaitReady(t, exampleReplicas)
+	ns.scaleBrokers(t, 2)
+	ns.awaitReplicated(t)
+	ns.checkRecords(t)
+}
+
 // addBrokers starts brokers 100 and 101.
 func (ns *namespace) addBrokers(t *testing.T) {
 	t.Helper()
