@@ -2,6 +2,7 @@ package metalog
 
 import (
 	"fmt"
+	"io/fs"
 	"path"
 
 	"github.com/kraftctl/kraftctl/internal/inputfs"
@@ -40,6 +41,11 @@ func (d LogDir) FileName(base string) string {
 
 // ReadFile returns the content of a small file in the log directory.
 func (d LogDir) ReadFile(base string) ([]byte, error) { return d.Log.ReadFile(d.FileName(base)) }
+
+// Entries lists the log directory.
+func (d LogDir) Entries() ([]fs.DirEntry, error) {
+	return fs.ReadDir(d.Log.fsys, path.Join(d.Log.Dir, d.FileName(".")))
+}
 
 // Properties reads meta.properties. The error wraps [io/fs.ErrNotExist] if the file is missing.
 func (d LogDir) Properties() (metaprops.Properties, error) {

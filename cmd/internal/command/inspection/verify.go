@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io/fs"
-	"path"
 	"slices"
 	"strings"
 
@@ -113,7 +112,7 @@ func requireMetadataLog(targets []source.Target) error {
 			if mayHaveRecords(log) {
 				return nil
 			}
-			if withReplicas == "" && hasReplicas(target.Src.FS, log) {
+			if withReplicas == "" && hasReplicas(log) {
 				withReplicas = log.LogDir().Path
 			}
 		}
@@ -122,8 +121,8 @@ func requireMetadataLog(targets []source.Target) error {
 		return nil
 	}
 	return cli.UsageError(fmt.Errorf("%s has replicas, but no metadata log with records was found", withReplicas),
-		"also pass the node's metadata.log.dir (by default the first entry of log.dirs); if "+metalog.PartitionDir+
-			" is missing there, run 'kraftctl doctor' on the node's configuration file before you start the node")
+		"check that the node's metadata.log.dir (by default the first entry of log.dirs) is mounted and was passed; if "+
+			metalog.PartitionDir+" is missing there, run 'kraftctl doctor' on the node's configuration file before you start the node")
 }
 
 // mayHaveRecords reports whether log has records or cannot be read. The report already has the read error.
@@ -133,8 +132,8 @@ func mayHaveRecords(log *metalog.Log) bool {
 }
 
 // hasReplicas reports whether the log directory of log has the directory of a topic's partition.
-func hasReplicas(files fs.FS, log *metalog.Log) bool {
-	entries, _ := fs.ReadDir(files, path.Join(log.Dir, log.LogDir().FileName("."))) // only evidence counts
+func hasReplicas(log *metalog.Log) bool {
+	entries, _ := log.LogDir().Entries() // only evidence counts
 	return slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
 		_, isPartition := datadir.ParsePartitionDirectory(entry.Name())
 		return isPartition && entry.IsDir() && !strings.HasPrefix(entry.Name(), metalog.PartitionDir)
