@@ -122,13 +122,7 @@ func TestLostCommitMarker(t *testing.T) {
 			values := strings.Fields("0 1 2 3 4 5 6 7 8 9")
 			commitValues(t, n, topic, values...)
 			mustReadCommitted(t, n, topic, values...)
-			eventually(t, "the coordinator completes the commit", func() error {
-				states, err := kadm.NewClient(connect(t, n.address())).DescribeTransactions(requestContext(t), topic)
-				if state := states[topic].State; err == nil && state != "CompleteCommit" {
-					return fmt.Errorf("the state is %s", state)
-				}
-				return err
-			})
+			awaitCompleteCommit(t, n, topic)
 			killNodes(n)
 			tearLastBatch(t, n, topic+"-0")
 			startAll(t, n)
@@ -136,6 +130,9 @@ func TestLostCommitMarker(t *testing.T) {
 			follows(t, risky.CommitHangingTransaction)
 			nodes := []*node{n}
 			hanging := waitForFirstFinding(t, nodes, "hanging-transaction: partition ledger-0")
+			if fencingsIn(t, hanging) > 0 {
+				t.Errorf("the coordinator has lost no epoch, but the fix is: %s", hanging.Fix)
+			}
 			read := lastCommand(t, hanging.FixOptions)
 			runScript(t, n.kafka, fmt.Sprintf(`test "$(%s | grep -c '^[0-9]$')" = %d`, read, len(values)), "")
 			commitValues(t, n, topic, "next")
@@ -143,6 +140,17 @@ func TestLostCommitMarker(t *testing.T) {
 			mustHaveRecentRecords(t, n)
 		})
 	}
+}
+
+func awaitCompleteCommit(t *testing.T, n *node, id string) {
+	t.Helper()
+	eventually(t, "the coordinator completes the commit", func() error {
+		states, err := kadm.NewClient(connect(t, n.address())).DescribeTransactions(requestContext(t), id)
+		if state := states[id].State; err == nil && state != "CompleteCommit" {
+			return fmt.Errorf("the state is %s", state)
+		}
+		return err
+	})
 }
 
 // commitValues writes values in one transaction, whose transactional ID is the name of the topic.

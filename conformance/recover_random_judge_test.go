@@ -321,7 +321,8 @@ func (j disasterJudge) checkWrites(t *testing.T) {
 	partitions := slices.Repeat(j.ledgerPartitions(t), 2)
 	for _, end := range []transactionEnd{noTransaction, noTransaction, endsCommitted} {
 		err := j.write(t, partitions, end)
-		if end != noTransaction && errors.Is(err, kerr.InvalidProducerEpoch) && j.result.isNewIDAdvised {
+		isRejected := end != noTransaction && errors.Is(err, kerr.InvalidProducerEpoch)
+		if isRejected && j.result.isNewIDAdvised && j.hasLostProducerEpoch(t) {
 			j.decided("changed the transactional ID")
 			err = j.writeAs(t, "new-payments", partitions, end)
 		}
@@ -329,6 +330,28 @@ func (j disasterJudge) checkWrites(t *testing.T) {
 			j.fatalf(t, "write after the recovery (transactional: %t): %v", end != noTransaction, err)
 		}
 	}
+}
+
+// hasLostProducerEpoch reports whether a partition has seen a later epoch of a producer than its coordinator.
+func (j disasterJudge) hasLostProducerEpoch(t *testing.T) bool {
+	t.Helper()
+	ctx, client := j.client(t)
+	defer client.Close()
+	admin := kadm.NewClient(client)
+	transactions, listErr := admin.DescribeTransactions(ctx)
+	producers, err := admin.DescribeProducers(ctx, nil)
+	if err := errors.Join(listErr, err); err != nil {
+		j.fatalf(t, "cannot compare the producer epochs: %v", err)
+	}
+
+	for _, producer := range producers.SortedProducers() {
+		for _, transaction := range transactions {
+			if transaction.ProducerID == producer.ProducerID && transaction.ProducerEpoch < producer.ProducerEpoch {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // checkFinalRecords checks that no further record is lost, and that transactions keep their outcome.

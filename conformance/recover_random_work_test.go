@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -78,7 +79,11 @@ func (c *randomCluster) doWork(t *testing.T, verified recoverOutput) (hasWorked 
 
 	for _, f := range verified.Findings {
 		if f.Rule == "hanging-transaction" {
-			c.logf(t, "followed %q: error %v", f.Fix, c.endTransaction(t, f))
+			err := c.endTransaction(t, f)
+			c.logf(t, "followed %q: error %v", f.Fix, err)
+			if errors.Is(err, kerr.InvalidProducerEpoch) {
+				c.errorf(t, "Kafka has rejected the steps of %q: %v", f.Fix, err)
+			}
 			hasWorked = true
 		}
 	}
@@ -184,7 +189,7 @@ func (c *randomCluster) resetGroup(t *testing.T, command finding.Command) error 
 // endTransaction follows the fix for a hanging transaction.
 func (c *randomCluster) endTransaction(t *testing.T, f doctorFinding) error {
 	t.Helper()
-	command := lastCommand(t, f.FixOptions)
+	command := commandsOf(f.FixOptions...)[0]
 	if command.Args[0] == "kafka-transactions.sh" {
 		c.decided("aborted a transaction")
 		c.paste(t, command.String()).mustSucceed(t, "kafka-transactions.sh")
@@ -204,6 +209,14 @@ func (c *randomCluster) endTransaction(t *testing.T, f doctorFinding) error {
 	}
 	c.decided("committed a transaction")
 	id := textBetween(f.Fix, `transactional ID "`, `"`)
+	if times := fencingsIn(t, f); times > 0 {
+		c.decided("restored a producer epoch")
+		ctx, client := c.client(t)
+		defer client.Close()
+		if err := fenceProducer(ctx, client, id, times); err != nil {
+			return err
+		}
+	}
 	return c.writeAs(t, id, []partitionView{{partitionName: p}}, endsCommitted)
 }
 

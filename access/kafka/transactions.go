@@ -108,6 +108,9 @@ type OpenTransaction struct {
 	ProducerID  int64  `json:"producerId"`
 	StartOffset int64  `json:"startOffset"`
 
+	// ProducerEpoch is the latest that the partition has seen. It rejects records with an earlier one.
+	ProducerEpoch int32 `json:"producerEpoch,omitempty"`
+
 	// LastTimestamp is that of the producer's last record, in milliseconds since 1970. The
 	// producer usually sets it, so it need not be the time of the write.
 	LastTimestamp int64 `json:"lastTimestamp,omitempty"`
@@ -156,6 +159,7 @@ func openTransactionsIn(topic string, partition kmsg.DescribeProducersResponseTo
 			Topic:         topic,
 			Partition:     partition.Partition,
 			ProducerID:    producer.ProducerID,
+			ProducerEpoch: producer.ProducerEpoch,
 			StartOffset:   producer.CurrentTxnStartOffset,
 			LastTimestamp: producer.LastTimestamp,
 		})
@@ -169,6 +173,7 @@ type Transaction struct {
 	ProducerID int64  `json:"producerId"`
 	State      string `json:"state"` // such as Ongoing or CompleteCommit
 
+	ProducerEpoch  int32 `json:"producerEpoch,omitempty"`
 	StartTimestamp int64 `json:"startTimestamp,omitempty"` // milliseconds since 1970
 	TimeoutMillis  int32 `json:"timeoutMs,omitempty"`
 
@@ -230,6 +235,7 @@ func newTransaction(state kmsg.DescribeTransactionsResponseTransactionState) Tra
 	transaction := Transaction{
 		ID:             truncate(state.TransactionalID),
 		ProducerID:     state.ProducerID,
+		ProducerEpoch:  int32(state.ProducerEpoch),
 		State:          truncate(state.State),
 		StartTimestamp: state.StartTimestamp,
 		TimeoutMillis:  state.TimeoutMillis,

@@ -136,8 +136,9 @@ func (v *verifier) addClientWork(work *remainingWork, ahead []kafka.GroupOffset)
 	// A coordinator that has lost records hands out producer epochs that the partitions reject as outdated.
 	// A restart does not help; see TestLostProducerEpoch. A new ID does not fence the producer's old instances.
 	if v.plan.TopicData.MayLoseTransactions {
-		work.advise(finding.Fixf("If a restarted transactional producer hangs or gets INVALID_PRODUCER_EPOCH, stop " +
-			"all its instances, and give it a new transactional.id. Kafka may have lost the epoch of the old ID."))
+		work.advise(finding.Fixf("If a restarted transactional producer hangs or gets INVALID_PRODUCER_EPOCH, Kafka " +
+			"may have lost its epoch. End its hanging transactions, stop all its instances, and give it a new " +
+			"transactional.id."))
 	}
 }
 

@@ -284,11 +284,33 @@ func hangingTransactionFix(p *check.Pass, partitions []hangingPartition) finding
 	return finding.Forbidf(finding.Action{}, "Do not abort the transaction: the producer's last transaction was "+
 		"committed, so an abort can hide committed records.").
 		Thenf("Read the records.").Run(finding.Sequence(reads...)).
-		Casef("If the application committed these records").
-		Thenf("Have it commit another transaction in %s with transactional ID %q, which makes them visible.",
-			text.JoinFirstTen(names), state.ID).
+		Casef("If the application committed these records").Then(restoreEpochFix(connection, partitions)).
+		Thenf("Have the application commit another transaction in %s with transactional ID %q, which makes "+
+			"the records visible.", text.JoinFirstTen(names), state.ID).
 		Casef("Otherwise").Thenf("See 'kraftctl explain hanging-transaction'.").
 		Risky(risky.CommitHangingTransaction, risky.Observed{risky.CoordinatorReportsCommit: true})
+}
+
+// restoreEpochFix returns the steps that let a producer write to its partitions again, or no steps if it can.
+// A coordinator that has lost records hands out earlier epochs than the partitions accept.
+func restoreEpochFix(connection kafkatool.Connection, partitions []hangingPartition) finding.Fix {
+	state := partitions[0].state
+	var missing int32
+	for _, h := range partitions {
+		missing = max(missing, h.ProducerEpoch-state.ProducerEpoch)
+	}
+	if missing == 0 {
+		return finding.Fix{}
+	}
+
+	// Each request for the producer ID raises the epoch by one, and writes to no partition.
+	repeat := finding.NewCommand("seq", fmt.Sprint(missing)).
+		PipeTo(finding.NewCommand("xargs", "-I{}").With(connection.TerminateTransaction(state.ID).Args...))
+	return finding.Fixf("Stop the application. The coordinator has lost %s of its producer, so Kafka would reject "+
+		"the next commit.", text.Count(int(missing), "epoch")).
+		Thenf("Fence transactional ID %q %s, with Admin.fenceProducers or, on Kafka 4.1 or later, with this command.",
+			state.ID, text.Count(int(missing), "time")).Run(repeat).
+		Thenf("Do not abort the transaction if doctor offers that now, because the coordinator has forgotten the commit.")
 }
 
 // oldTransactionFinding describes a transaction that has outlived its timeout.
