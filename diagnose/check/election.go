@@ -29,6 +29,9 @@ type ConnectionFailure struct {
 	Why    string // the consequence; empty if the rule's text applies
 	Fix    string // one step per line
 
+	// IsOtherCluster is true if the cause is that the two nodes have different cluster IDs.
+	IsOtherCluster bool
+
 	// Rejected is set if the cause is a certificate that the other node does not accept.
 	Rejected *RejectedCertificate
 }

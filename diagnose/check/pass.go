@@ -204,7 +204,7 @@ func (p *Pass) complete(f finding.Finding) finding.Finding {
 // belongs to that node. If the file is in a log directory, the subject includes that directory.
 func (p *Pass) withSubject(f finding.Finding) finding.Finding {
 	n := p.current
-	if n == nil {
+	if n == nil || len(f.NodeIDs) > 0 {
 		return f
 	}
 

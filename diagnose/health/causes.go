@@ -79,9 +79,11 @@ func (a causeAnalysis) findRoots(findings []finding.Finding) []int {
 			}
 
 			// A finding with a fix of its own is hidden only by its direct cause. Two stopped
-			// controllers both need a start, although the missing leader explains each of them.
+			// controllers both need a start, although the missing leader explains each of them. No start
+			// helps while their cluster IDs differ.
 			found := rootOf(j)
-			canHide := found == j || found != visiting && f.IsSymptom
+			canHide := found == j ||
+				found != visiting && (f.IsSymptom || check.HasRule(findings[found], &rules.ClusterIDDiffers.Rule))
 			if canHide && (isRepeated || !contradicts(f, findings[found])) {
 				root = found
 				break
@@ -155,6 +157,10 @@ func (a causeAnalysis) explains(cause, f finding.Finding) bool {
 		return false
 	}
 
+	if check.HasRule(cause, &rules.ClusterIDDiffers.Rule) && a.followsFromClusterIDs(cause, f) {
+		return true
+	}
+
 	causes := clusterrules.Of(f).Causes
 	effects := clusterrules.Of(cause).Effects
 	switch {
@@ -168,6 +174,17 @@ func (a causeAnalysis) explains(cause, f finding.Finding) bool {
 	default:
 		return a.isErrorOf(causes.AnyError, cause, f)
 	}
+}
+
+// followsFromClusterIDs reports whether f is the lack of a leader that the differing IDs of cause explain.
+// An election can fail for other reasons while a broker has the wrong cluster ID.
+func (a causeAnalysis) followsFromClusterIDs(cause, f finding.Finding) bool {
+	if check.HasRule(f, clusterrules.NoLeader) {
+		return f.IsSymptom
+	}
+	return check.HasRule(f, clusterrules.ControllersUnavailable) && slices.ContainsFunc(a.nodes, func(n *facts.Node) bool {
+		return n.Settings().IsController() && slices.Contains(cause.NodeIDs, n.Settings().NodeID)
+	})
 }
 
 // isErrorOf reports whether cause is an error in the files of a node that scope selects for f.

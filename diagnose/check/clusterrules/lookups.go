@@ -3,6 +3,7 @@
 package clusterrules
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/kraftctl/kraftctl/diagnose/check"
@@ -31,7 +32,8 @@ var rulesBySlug = sync.OnceValue(func() map[string]*finding.Rule {
 // EarlierFinding returns the first finding about the node that has one of the rules.
 func EarlierFinding(p *check.Pass, n *check.Node, rules ...*finding.Rule) (finding.Finding, bool) {
 	return sliceutil.Find(p.Predictions(), func(f finding.Finding) bool {
-		return check.HasRule(f, rules...) && !IsSuspectedReplacement(f) && f.NodeID != nil && *f.NodeID == n.NodeID
+		isAboutNode := f.NodeID != nil && *f.NodeID == n.NodeID || slices.Contains(f.NodeIDs, n.NodeID)
+		return isAboutNode && check.HasRule(f, rules...) && !IsSuspectedReplacement(f)
 	})
 }
 

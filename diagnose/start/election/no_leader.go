@@ -17,6 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/validate/rules"
 )
 
 // LeaderExistsCheck reports why no leader can be elected, and predicts that the nodes that
@@ -73,8 +74,7 @@ func checkLeaderExists(p *check.Pass) {
 		case len(voters) == 0 && !isDynamic:
 			p.NeverReady(n, noVotersFinding(p, n))
 		case p.Election.FirstFailure != nil:
-			p.NeverReady(n,
-				p.Election.FirstFailure.Finding(clusterrules.NoLeader, n.QuorumPlace(), "no leader can be elected"))
+			p.NeverReady(n, failedConnectionFinding(p))
 		default:
 			if len(voters) == 0 {
 				voters = withVoters.EffectiveVoterIDs()
@@ -91,6 +91,15 @@ func checkLeaderExists(p *check.Pass) {
 			p.NeverReady(n, f)
 		}
 	}
+}
+
+// failedConnectionFinding is the same for all nodes, because one failed connection keeps them all waiting.
+func failedConnectionFinding(p *check.Pass) finding.Finding {
+	first, _ := sliceutil.Find(p.Nodes, func(n *check.Node) bool { return !n.Exits() })
+	failure := p.Election.FirstFailure
+	f := failure.Finding(clusterrules.NoLeader, first.QuorumPlace(), "no leader can be elected")
+	f.IsSymptom = failure.IsOtherCluster && p.Predicts(&rules.ClusterIDDiffers.Rule)
+	return f
 }
 
 // waitsForOtherController reports whether a node that has never known any voters will ask a

@@ -8,8 +8,6 @@ import (
 	"github.com/kraftctl/kraftctl/clusterid"
 	"github.com/kraftctl/kraftctl/diagnose/check"
 	"github.com/kraftctl/kraftctl/diagnose/check/advice"
-	"github.com/kraftctl/kraftctl/diagnose/check/clusterrules"
-	"github.com/kraftctl/kraftctl/diagnose/check/infer"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/internal/risky"
@@ -41,19 +39,6 @@ var DirectoryOwnersCheck = &check.Check{
 	IncludeFailed: true,
 	IgnoresLeader: true, // it compares the disk with the node's own configuration
 	EachNode:      checkDirectoryOwners,
-}
-
-// ClusterMembershipCheck compares the cluster ID on a node's disk with that of its running
-// controllers, or else with the disks of the nodes that have the same controllers.
-var ClusterMembershipCheck = &check.Check{
-	Subject:       "the cluster ID",
-	Needs:         facts.KindDisks,
-	Wants:         facts.KindDirectories | facts.KindLeader | facts.KindVoters | facts.KindMetadataLog,
-	IncludeReady:  true,
-	FindsHazards:  true,
-	IncludeFailed: true,
-	IgnoresLeader: true, // a cluster ID is not part of the metadata
-	EachNode:      checkClusterMembership,
 }
 
 // DirectoryIDsCheck finds directories that are copies of each other (KIP-858).
@@ -128,7 +113,7 @@ func rejectOtherCluster(p *check.Pass, n *check.Node, dir *facts.Directory) {
 			f.Fix = f.Fix.Casef("If the node was deliberately formatted with an empty cluster ID").
 				Thenf("Pass --cluster-id auto to keep that ID.")
 		}
-		f.Fix = withFormatAgain(p, f.Fix, n, expected)
+		f.Fix = withFormatAgain(p, f.Fix, expected, n)
 		rejectForeignDirectory(p, n, advice.ExplainZooKeeperDisk(p, n, f), "")
 		return
 	}
@@ -173,33 +158,6 @@ func replaceDirectoryFix(n *check.Node, dir *facts.Directory) finding.Fix {
 		Thenf("Check the log directories again.").Run(finding.NewCommand("kraftctl", "preflight", n.ConfigArgument()))
 }
 
-func checkClusterMembership(p *check.Pass, n *check.Node) {
-	reported := p.Cluster.ReportedClusterIDs
-	if !reported.Known() && reported.Reason.Cause != facts.NotCollected {
-		p.SkipUnknown("whether "+n.Title()+" belongs to the same cluster as its controllers", reported.Reason)
-	}
-
-	// checkDirectoryOwners does not examine a ready node, which will fail only at its next start.
-	if n.Facts.Ready && n.Facts.ImageClusterID != "" {
-		for _, dir := range n.Facts.Directories {
-			if identity.Compare(dir.Meta.Value.Owner(), expectedOwner(p.Cluster, n.Facts)).IsOtherCluster {
-				p.Report(advice.AsWarning(imageClusterIDFinding(n, dir)))
-			}
-		}
-	}
-
-	f, isForeign := otherClusterFinding(p, n)
-	switch {
-	case clusterrules.HasForeignDisk(p, n):
-		// checkDirectoryOwners has reported the disk, and allows no override.
-	case isForeign && reported.Known():
-		// All controllers that responded may have the wrong disks, so the hazard can be overridden.
-		p.Hazard(check.Hazard{Finding: f})
-	case isForeign:
-		p.Report(f)
-	}
-}
-
 func checkDiskOwners(p *check.Pass) {
 	var stated identity.Claims[string]
 	for _, owner := range p.Cluster.DiskOwners {
@@ -225,120 +183,6 @@ func checkDiskOwners(p *check.Pass) {
 		Thenf("If the nodes of a new cluster were each formatted with their own ID, run 'kraftctl preflight' " +
 			"with their configuration files instead.")
 	p.Report(f.WithEvidence(stated.Evidence("cluster ID")...))
-}
-
-// otherClusterFinding describes a node whose cluster ID is the odd one out, or returns false.
-func otherClusterFinding(p *check.Pass, n *check.Node) (finding.Finding, bool) {
-	stored := storedClusterIDs(n.Facts)
-	if len(stored) == 0 {
-		return finding.Finding{}, false
-	}
-	own := stored.Prevailing()
-
-	others := "its controllers"
-	stated := reportedClusterIDs(p, n)
-	for _, claim := range stated {
-		// One controller that agrees is enough, because the others may have the wrong disks themselves.
-		if identity.SameCluster(claim.Value, own) {
-			return finding.Finding{}, false
-		}
-	}
-	if len(stated) == 0 {
-		others = "other nodes"
-		stated = peerClusterIDs(p, n)
-	}
-	if len(stated) == 0 || stated.Prevailing() == own {
-		return finding.Finding{}, false
-	}
-
-	expected := stated.Prevailing()
-	if !slices.ContainsFunc(n.Facts.Directories, func(dir *facts.Directory) bool { return !dir.WillBeFormatted }) {
-		f := rules.ClusterIDDiffers.Finding(finding.Place{File: n.File},
-			"%s would be formatted with cluster ID %s, but %s have %s", n.Title(), own, others, expected)
-		f.Fix = finding.Forbidf(finding.Format(n.NodeID), "Do not format %s yet.", n.Title()).
-			Thenf("Correct --cluster-id, or point the node at the controllers of its own cluster.")
-		return f.WithEvidence(stated.Evidence("cluster ID")...), true
-	}
-
-	f := rules.ClusterIDDiffers.Finding(finding.Place{File: n.MetadataLogDir},
-		"%s has cluster ID %s, but %s have %s", n.Title(), own, others, expected)
-	f.Fix = finding.Fixf("Mount the correct disk on %s, or point the node at the controllers of its own cluster.",
-		n.Title())
-	f.Fix = withFormatAgain(p, f.Fix, n, expected)
-	return advice.ExplainZooKeeperDisk(p, n, f.WithEvidence(stated.Evidence("cluster ID")...)), true
-}
-
-// withFormatAgain puts the steps that give an unused node another cluster ID before fix. It returns
-// fix unchanged if the node may have data.
-func withFormatAgain(p *check.Pass, fix finding.Fix, n *check.Node, clusterID string) finding.Fix {
-	isUnused := isUnusedNode(n)
-	if !isUnused {
-		return fix
-	}
-	if !n.Facts.HasConfigFile() {
-		return fix // the commands need the file
-	}
-
-	again := finding.Casef("If %s is new and should join cluster %s", n.Title(), clusterID).
-		Thenf("Stop the node if it is running.").Does(finding.Stop(n.NodeID))
-	if n.IsController() {
-		// Only the original command has the initial voters, the feature levels and the users.
-		again = again.Thenf("Move the contents of its log directories elsewhere.").
-			Thenf("Repeat the command that formatted the node, with cluster ID %s.", clusterID)
-	} else {
-		renames := sliceutil.Map(storedClusterIDs(n.Facts), func(c identity.Claim[string]) finding.Command {
-			return finding.MoveAsideAs(metaprops.FileIn(c.Origin), ".old")
-		})
-
-		version, explanation := advice.VersionToFormatFor(p, n)
-		format := advice.EnsureCommand(n, clusterID, version)
-		if hasClusterNeverRun(p) {
-			// ensure would wait for a cluster that has yet to start.
-			format = advice.FormatCommand(n, clusterID, version)
-		}
-		again = again.Thenf("Rename meta.properties.").Run(finding.Sequence(renames...)).
-			Then(explanation).Thenf("Format the node again.").Run(format)
-	}
-	return again.Does(finding.Format(n.NodeID)).
-		Risky(risky.FormatAgain, risky.Observed{risky.NodeIsUnused: isUnused}).
-		Casef("Otherwise").Then(fix)
-}
-
-// isUnusedNode reports whether a node is known to have neither metadata records nor replicas.
-func isUnusedNode(n *check.Node) bool {
-	if !n.Facts.HasNoMetadataRecords() {
-		return false
-	}
-	if infer.EvidenceOfEarlierLeader(n) != "" {
-		return false // the log is empty because it was lost
-	}
-	if n.Facts.HasMisplacedLog() {
-		return false // the records are in another directory
-	}
-	if !n.IsBroker() {
-		return true
-	}
-
-	for _, dir := range n.DataDirectories() {
-		if !dir.Contents.Known() {
-			return false
-		}
-		if dir.Contents.Value.Replicas.Len()+len(dir.Contents.Value.Inactive) > 0 {
-			return false
-		}
-	}
-	return true
-}
-
-// hasClusterNeverRun reports whether the disks of the controllers show a cluster that has yet to start.
-func hasClusterNeverRun(p *check.Pass) bool {
-	if len(p.Controllers()) == 0 {
-		return false // the empty disk of a broker proves nothing
-	}
-	if p.Cluster.LiveMetadata.Known() {
-		return false // a leader has answered
-	}
-	return infer.EvidenceOfExistingCluster(p) == ""
 }
 
 // rejectOtherNode reports a directory whose node ID differs from node.id.

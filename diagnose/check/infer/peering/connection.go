@@ -56,13 +56,14 @@ func ControllerFailure(
 
 	if identity.Compare(client.Facts.Owner(), controller.Facts.Owner()).IsOtherCluster {
 		return &check.ConnectionFailure{
+			IsOtherCluster: true,
+
 			Cause: "cluster ID mismatch",
 			Detail: fmt.Sprintf("%s has cluster ID %s, but %s has %s",
 				client.Title(), client.Facts.ClusterID(), controller.Title(), controller.Facts.ClusterID()),
 			Why: "Controllers reject requests from another cluster with INCONSISTENT_CLUSTER_ID.",
-			Fix: fmt.Sprintf("Check that the correct disks are mounted on %s and %s.\nIf a new node was formatted "+
-				"with the wrong cluster ID, format an empty directory for it with the cluster ID of the other nodes.",
-				client.Title(), controller.Title()),
+			Fix: fmt.Sprintf("Check that the correct disks are mounted on %s and %s.\nIf a new node got the wrong "+
+				"cluster ID, see 'kraftctl explain cluster-id-differs'.", client.Title(), controller.Title()),
 		}
 	}
 
