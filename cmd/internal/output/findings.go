@@ -35,6 +35,10 @@ type Renderer struct {
 	// MaxRelated limits the related places of each finding. 0 means that there is no limit.
 	MaxRelated int
 
+	// MaxCommandLength is the number of characters above which the fix of a finding refers to --verbose
+	// instead of printing a command. 0 means that there is no limit.
+	MaxCommandLength int
+
 	// Width is the number of columns to which text is wrapped, or 0 for no wrapping. Commands
 	// are never wrapped.
 	Width int
@@ -76,6 +80,9 @@ func (r Renderer) Findings(findings []finding.Finding) string {
 		if r.MaxRelated > 0 && len(f.Related) > r.MaxRelated {
 			f = f.WithEvidence(fmt.Sprintf("%d of %d related findings (see --verbose):", r.MaxRelated, len(f.Related)))
 			f.Related = f.Related[:r.MaxRelated]
+		}
+		if r.MaxCommandLength > 0 {
+			f.Fix = withoutLongCommands(f.Fix, r.MaxCommandLength)
 		}
 
 		// The related places follow the evidence.

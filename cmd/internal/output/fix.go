@@ -39,6 +39,17 @@ func (r Renderer) Fix(fix finding.Fix) string {
 	return body
 }
 
+// withoutLongCommands replaces each command of more than limit characters with a reference to --verbose.
+func withoutLongCommands(fix finding.Fix, limit int) finding.Fix {
+	return fix.MapSteps(func(step finding.Step) finding.Step {
+		if len(step.Command.String()) > limit {
+			step.Text += " The command is long, so only --verbose prints it."
+			step.Command = finding.Command{}
+		}
+		return step
+	})
+}
+
 // formatSteps returns the prohibitions and options of a fix as lines that begin with indent. Each
 // command has its own line, which is never wrapped, so that it can be copied.
 func formatSteps(fix finding.Fix, indent string, width int) string {

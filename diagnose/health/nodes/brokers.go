@@ -15,6 +15,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
+	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
@@ -112,7 +113,7 @@ func indexByBroker(partitions []impact.Partition, metadata *image.Image) map[int
 func (h *brokerHealth) withListedPartitions(f finding.Finding, partitions []impact.Partition) finding.Finding {
 	h.markListed(partitions)
 	f.AddTopics(topicsOf(partitions)...)
-	return f.WithEvidence(describeEffects(partitions)...)
+	return f.WithEvidence(describeEffects(partitions)...).WithEvidence(describeLostCoordinators(partitions)...)
 }
 
 func (h *brokerHealth) markListed(partitions []impact.Partition) {
@@ -251,6 +252,22 @@ func describeEffects(partitions []impact.Partition) []string {
 		if len(names) > 0 {
 			count := text.Count(len(names), "partition")
 			lines = append(lines, fmt.Sprintf("%s %s (%s)", count, row.description, text.JoinFirstTen(names)))
+		}
+	}
+	return lines
+}
+
+// describeLostCoordinators names the clients that fail because an internal topic is offline. They may use
+// only topics that are available.
+func describeLostCoordinators(partitions []impact.Partition) []string {
+	var lines []string
+	for _, row := range []struct{ topic, effect string }{
+		{coordinator.OffsetsTopic, "consumers cannot join their group or commit offsets"},
+		{coordinator.TransactionsTopic, "producers cannot use transactions"},
+	} {
+		isOffline := func(p impact.Partition) bool { return p.Topic == row.topic && p.Effect == impact.Offline }
+		if slices.ContainsFunc(partitions, isOffline) {
+			lines = append(lines, fmt.Sprintf("%s if their partition of %s has no leader", row.effect, row.topic))
 		}
 	}
 	return lines
