@@ -22,13 +22,17 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kraftctl/kraftctl/internal/finding"
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 var copyCount = flag.Int("copies", 5, "how often TestCopiesOfBusyCluster copies each of its two clusters")
 
 // TestCopiesOfBusyCluster copies the directories of healthy clusters one after another, while clients
 // write, segments roll and expire, and topics come and go. No node stops, and the consumer finds every
-// acknowledged record, so any problem that kraftctl reports is invented.
+// acknowledged record, so any problem that kraftctl reports is invented. The damaged twins of those copies
+// have one node's disk from an earlier time, as after the restore of a snapshot, and must not pass.
 func TestCopiesOfBusyCluster(t *testing.T) {
 	requireFullSuite(t)
 	t.Parallel()
@@ -111,6 +115,72 @@ func copyBusyCluster(t *testing.T, nodes []*node, formatFlags ...string) {
 
 	for _, dirs := range copies {
 		mustInventNothing(t, dirs)
+	}
+
+	// A cluster of combined nodes gets two twins too.
+	for _, restored := range []*node{nodes[0], nodes[len(nodes)-1]} {
+		twin := slices.Clone(copies[len(copies)-1])
+		isRestored := func(dir string) bool { return filepath.Base(dir) == fmt.Sprint("node", restored.id) }
+		twin[slices.IndexFunc(twin, isRestored)] = copies[0][slices.IndexFunc(copies[0], isRestored)]
+		mustNotVouchFor(t, twin)
+	}
+}
+
+// mustNotVouchFor fails if doctor passes some directories, or advises a start without a condition.
+func mustNotVouchFor(t *testing.T, dirs []string) {
+	t.Helper()
+	got := runCommand(t, t.TempDir(), kraftctl(t), append([]string{"doctor", "--output", "json"}, dirs...)...)
+	if got.code == exitOK || advisesPlainStart(t, got) {
+		t.Errorf("doctor %s: got %v, want a problem or a doubt", dirs, got)
+	}
+}
+
+// advisesPlainStart reports whether a JSON report of doctor has a start that nothing precedes or forbids.
+func advisesPlainStart(t *testing.T, got commandResult) bool {
+	t.Helper()
+	var report struct{ Findings []finding.Fix }
+	if err := json.Unmarshal([]byte(got.stdout), &report); err != nil {
+		t.Fatalf("cannot parse the output of doctor: %v\n%v", err, got)
+	}
+	return slices.ContainsFunc(report.Findings, func(fix finding.Fix) bool {
+		steps := fix.Steps()
+		return len(fix.Forbids) == 0 && len(steps) > 0 && steps[0].Action.Verb == finding.VerbStart
+	})
+}
+
+// TestCopiesOfStoppedCluster passes the directories of a cleanly stopped cluster. With its real disk, the
+// controller may start. With an older one, it loses a topic, and that disk also looks like an earlier copy.
+func TestCopiesOfStoppedCluster(t *testing.T) {
+	requireFullSuite(t)
+	t.Parallel()
+	for _, version := range cellVersions {
+		t.Run(version, func(t *testing.T) {
+			beginParallel(t)
+			c := startCellCluster(t, version, intactAfterStop)
+			c.captureDisks(t, earlierImage)
+			c.addTopic(t, "u", c.replicas()...)
+			for _, n := range slices.Backward(c.nodes) {
+				c.stop(t, "shutdown", n)
+			}
+
+			dirs := sliceutil.Map(c.nodes, func(n *node) string { return n.logDir })
+			run := func(command string) commandResult {
+				return c.run(t, append([]string{command, "--kafka-version", version, "--output", "json"}, dirs...)...)
+			}
+			if got := run("doctor"); !advisesPlainStart(t, got) {
+				t.Errorf("doctor does not simply advise starting the intact cluster: %v", got)
+			}
+			run("preflight").mustSucceed(t, "preflight on the intact disks")
+
+			c.restoreDisks(t, earlierImage, c.controllers...)
+			mustNotVouchFor(t, dirs)
+			if got := run("doctor"); strings.Contains(got.stdout, "Do not ") {
+				t.Errorf("doctor has a prohibition, although the controller may only have been copied first: %v", got)
+			}
+			if got := run("preflight"); got.code != exitProblem || !strings.Contains(got.stdout, "Do not start") {
+				t.Errorf("preflight, to which doctor refers, does not forbid the start: %v", got)
+			}
+		})
 	}
 }
 

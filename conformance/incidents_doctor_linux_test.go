@@ -105,6 +105,7 @@ func judgeDiagnosis(t *testing.T, r *incident.Recording, disks []string, score *
 	findings := sliceutil.Reject(report.Findings, func(f copiedFinding) bool { return f.Severity == "info" })
 	score.reports++
 
+	judgeExitCode(t, r, findings, got.code)
 	judgeClaims(t, r, findings, score)
 	judgeProhibitions(t, r, findings, score)
 	judgePresentFaults(t, r, findings, score)
@@ -113,6 +114,30 @@ func judgeDiagnosis(t *testing.T, r *incident.Recording, disks []string, score *
 		text := runCommand(t, t.TempDir(), kraftctl(t), append([]string{"doctor", "--verbose"}, disks...)...)
 		t.Logf("%s\n%+v\n%s", r.Description, r.Faults, text.stdout)
 	}
+}
+
+// judgeExitCode fails unless a script can rely on the exit code. The other judges require a finding for each
+// fault and each last copy.
+func judgeExitCode(t *testing.T, r *incident.Recording, findings []copiedFinding, code int) {
+	isCopiedWhileRunning := slices.ContainsFunc(r.Nodes, func(n incident.Node) bool { return n.IsUp })
+	switch {
+	case len(findings) > 0 && code != exitProblem:
+		t.Errorf("doctor has found %s, but exits with %d", findings[0].Rule, code)
+	case len(findings) > 0, code == exitOK:
+	case code != exitUsage || !isCopiedWhileRunning:
+		t.Errorf("doctor has found no problem, but exits with %d", code)
+	}
+
+	// An unclean election deserves a warning even if it has lost nothing.
+	if hasRecovered(r) && slices.ContainsFunc(findings, func(f copiedFinding) bool { return f.Severity == "error" }) {
+		t.Errorf("the cluster has recovered without a loss, but doctor reports an error, and exits with %d", code)
+	}
+}
+
+// hasRecovered reports whether all faults were repaired before the copy, and no acknowledged value is lost.
+func hasRecovered(r *incident.Recording) bool {
+	return !slices.ContainsFunc(r.Faults, func(f incident.Fault) bool { return f.IsPresent }) &&
+		!slices.ContainsFunc(r.Partitions, hasLostValues)
 }
 
 // lostValues returns the acknowledged values that the consumer did not find.
@@ -143,10 +168,7 @@ func judgeClaims(t *testing.T, r *incident.Recording, findings []copiedFinding, 
 }
 
 func judgeProhibitions(t *testing.T, r *incident.Recording, findings []copiedFinding, score *diagnosisScore) {
-	if slices.ContainsFunc(r.Faults, func(f incident.Fault) bool { return f.IsPresent }) {
-		return
-	}
-	if slices.ContainsFunc(r.Partitions, hasLostValues) {
+	if !hasRecovered(r) {
 		return
 	}
 	score.recovered++

@@ -33,8 +33,13 @@ func (p *Pass) MayBeCopiedWhileRunning(n *Node) bool {
 			continue
 		}
 		for id, broker := range state.Brokers {
-			// The metadata does not show whether a controller is running, but a running broker needs one.
-			if (id == n.NodeID || !n.IsBroker()) && p.mayBeRunning(broker) {
+			if id == n.NodeID && mayBeRunning(n, broker) {
+				return true
+			}
+
+			// The metadata does not show whether a controller is running, but a running broker needs one. A
+			// clean shutdown of that broker does not show when the controller was copied.
+			if !n.IsBroker() && !broker.Fenced {
 				return true
 			}
 		}
@@ -47,43 +52,52 @@ func (p *Pass) MayBeCopiedAfterMetadata(n *Node) bool {
 	if p.MetadataSource == FromLiveCluster {
 		return false // no copy is newer than the running cluster
 	}
+	if leader := p.Election.Leader; leader != nil && n.Facts.MayHaveOtherDirectories {
+		if p.MayBeCopiedWhileRunning(leader) {
+			return true // even a stopped broker may have run on after that copy
+		}
+	}
 	return p.MayBeCopiedWhileRunning(n)
 }
 
-// mayBeRunning reports whether a registration can be that of a running process.
-func (p *Pass) mayBeRunning(broker *image.Broker) bool {
+// mayBeRunning reports whether the registration of n can be that of a running process.
+func mayBeRunning(n *Node, broker *image.Broker) bool {
 	if broker.Fenced {
 		return false
 	}
 
 	// A broker that stops after the controllers remains unfenced.
-	n := p.PassedNode(broker.ID)
-	return n == nil || !slices.ContainsFunc(n.Facts.Directories, func(dir *facts.Directory) bool {
+	return !slices.ContainsFunc(n.Facts.Directories, func(dir *facts.Directory) bool {
 		return dir.CleanShutdown && dir.ShutdownEpoch == broker.Epoch
 	})
 }
 
-// SkipCopiedReplicas records a difference between the replicas of n and other files, for a node for
-// which [Pass.MayBeCopiedWhileRunning] is true.
-func (p *Pass) SkipCopiedReplicas(n *Node) {
-	p.skipCopied("whether the replicas of " + n.Title() + " have lost records")
-}
-
-// SkipCopiedMetadata is like [Pass.SkipCopiedReplicas] for a metadata log that is behind other files.
-func (p *Pass) SkipCopiedMetadata() {
-	p.skipCopied("whether the metadata logs have lost records")
-}
-
-func (p *Pass) skipCopied(what string) {
+// SkipCopiedFiles records a difference that the time of a copy can explain, for a node for which
+// [Pass.MayBeCopiedWhileRunning] or [Pass.MayBeCopiedAfterMetadata] is true.
+func (p *Pass) SkipCopiedFiles() {
 	p.SkipItem(finding.Skipped{
-		What: what,
-		Because: "the files do not match each other, which is normal for copies of running nodes, but a restored " +
-			"or damaged disk can look the same",
+		What:      "whether a replica or a metadata log has lost records",
+		Because:   "the files differ, as copies of running nodes do, but so do restored or damaged disks",
 		IsFailure: true,
 		Fix: finding.Casef("If the cluster is running").Thenf("Pass kafka://HOST:PORT instead of the copies.").
 			Casef("Otherwise").
 			Thenf("Before you start any node, pass the configuration files of all nodes (as " +
 				"ssh://HOST/PATH/server.properties). If the directories are the nodes' present disks, you can " +
 				"instead pass them to 'kraftctl preflight'."),
+	})
+
+	// Any start may act on the difference, so no fix may advise one without the comparison.
+	type isRequired bool
+	Cached(p, func() isRequired {
+		p.Require(finding.Precondition{
+			Concerns: func(finding.Finding) bool { return true },
+			Guards: func(step finding.Step) bool {
+				return step.Action.Verb == finding.VerbStart || step.Action.Verb == finding.VerbRestart
+			},
+			Fix: finding.Fixf("The copies do not match, so first pass the real disks of all nodes to 'kraftctl " +
+				"preflight'. Continue only if it finds no problem."),
+			Reminder: finding.Fixf("First pass the real disks of all nodes to 'kraftctl preflight'."),
+		})
+		return true
 	})
 }

@@ -75,6 +75,11 @@ func (d *Diagnosis) BriefFindings() []finding.Finding {
 
 // DecisiveSkips returns the entries of NotChecked that change the verdict or the next step.
 func (d *Diagnosis) DecisiveSkips() []finding.Skipped {
+	// Of copies, nobody expects the checks that need a configuration file or a running node.
+	if d.Verdict == verdict.Unknown && d.Problems() == 0 && len(d.FirstLines()) > 0 {
+		return sliceutil.Filter(d.NotChecked, func(s finding.Skipped) bool { return s.IsFailure || s.IsInput })
+	}
+
 	// An unrelated warning must not hide why the cluster could not be queried.
 	if (d.Verdict == verdict.Unknown || d.lacksAccess) && !d.HasFault() {
 		return d.NotChecked

@@ -41,8 +41,9 @@ type Diagnosis struct {
 	// call [collect.Result.LookAgain], and then [Diagnose] again.
 	NeedsSecondLook bool `json:"-"`
 
-	hazardRules []string // the rules of the findings that predict irreversible harm
-	lacksAccess bool     // see IsLimitedToPods
+	hazardRules []string  // the rules of the findings that predict irreversible harm
+	lacksAccess bool      // see IsLimitedToPods
+	copies      copyTimes // of the first cluster that has copies
 }
 
 // Scope is the widest kind of subject that a [Diagnosis] has examined.
@@ -147,6 +148,9 @@ func (d *Diagnosis) add(cluster *facts.Cluster, report *check.Report) {
 	d.Checked = append(d.Checked, report.Checked...)
 	d.lacksAccess = d.lacksAccess || slices.ContainsFunc(cluster.Quorums, conditions.IsLimitedToPods)
 	d.NeedsSecondLook = d.NeedsSecondLook || report.NeedsSecondLook
+	if d.copies.newest == 0 {
+		d.copies = findCopyTimes(cluster)
+	}
 	for _, hazard := range report.Hazards {
 		d.hazardRules = append(d.hazardRules, hazard.Rule)
 	}

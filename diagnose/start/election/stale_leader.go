@@ -36,7 +36,7 @@ func checkElectedLog(p *check.Pass) {
 	gaps := findTopicGaps(p)
 	f := unsafeElection(p.Cluster)
 	if (f != nil || len(gaps) > 0) && mayOnlyBeEarlierCopies(p) {
-		p.SkipCopiedMetadata()
+		p.SkipCopiedFiles()
 		return
 	}
 

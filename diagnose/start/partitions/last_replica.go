@@ -122,7 +122,7 @@ func checkLastReplicas(p *check.Pass, n *check.Node) {
 
 		// Without the controllers' disks no election is simulated, but the replicas differ all the same.
 		if p.MetadataSource == check.FromOwnCopy && leadsWithShorterReplica(p, n) {
-			p.SkipCopiedReplicas(n)
+			p.SkipCopiedFiles()
 		}
 	}
 	for _, risk := range slices.Sorted(maps.Keys(partitions)) {
@@ -149,7 +149,7 @@ func skipUnprovedLosses(
 		}
 	}
 	if len(unproved) > 0 {
-		p.SkipCopiedReplicas(n)
+		p.SkipCopiedFiles()
 		p.UncomparedBrokers = append(p.UncomparedBrokers, n.NodeID)
 		n.MarkReplicasReported(unproved...)
 	}

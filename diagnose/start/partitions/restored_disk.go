@@ -58,7 +58,7 @@ func checkBrokerEpoch(p *check.Pass, n *check.Node) {
 	if p.MayBeCopiedWhileRunning(n) {
 		// The broker may have been restarted after the copy.
 		if outdated, _ := directoriesOlderThan(n, registration.Epoch); len(partitionsLedFrom(p, n, outdated)) > 0 {
-			p.SkipCopiedReplicas(n)
+			p.SkipCopiedFiles()
 		}
 		return
 	}

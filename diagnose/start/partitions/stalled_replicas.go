@@ -36,7 +36,7 @@ func checkStalledReplicas(p *check.Pass, n *check.Node) {
 	}
 
 	if p.MayBeCopiedWhileRunning(n) {
-		p.SkipCopiedReplicas(n)
+		p.SkipCopiedFiles()
 		return
 	}
 

@@ -34,7 +34,7 @@ func checkLeaderEpochs(p *check.Pass, n *check.Node) {
 			}
 		}
 		if len(ahead) > 0 && p.MayBeCopiedAfterMetadata(n) {
-			p.SkipCopiedMetadata()
+			p.SkipCopiedFiles()
 		} else if len(ahead) > 0 {
 			f := replicadiff.EpochAhead.At(finding.Place{File: dir.Path},
 				"%s has topic records with a newer leader epoch than the cluster metadata", n.Title())

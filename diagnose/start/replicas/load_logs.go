@@ -98,7 +98,7 @@ func checkLoadLogs(p *check.Pass, n *check.Node) {
 				continue
 			}
 			if p.MayBeCopiedWhileRunning(n) {
-				p.SkipCopiedReplicas(n) // the files of a deleted topic may have vanished during the copy
+				p.SkipCopiedFiles() // the files of a deleted topic may have vanished during the copy
 			} else {
 				p.Report(mistakenPartitionFinding(n, dir, r.Name))
 			}

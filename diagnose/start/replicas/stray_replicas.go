@@ -111,7 +111,7 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 			}
 			n.MarkReplicasReported(r.Name)
 			if mayBeNewerThanMetadata(stray.cause) && p.MayBeCopiedAfterMetadata(n) {
-				p.SkipCopiedMetadata()
+				p.SkipCopiedFiles()
 				continue
 			}
 			if n.Exits() && hasBadFile(stray.StoredReplica, facts.TopicIDFile, facts.EmptyTopicIDFile) {
@@ -119,7 +119,7 @@ func checkStrayReplicas(p *check.Pass, n *check.Node) {
 			}
 			if stray.cause == missingTopicID && p.MayBeCopiedWhileRunning(n) {
 				// During the copy, Kafka may have created partition.metadata, or deleted it with its topic.
-				p.SkipCopiedReplicas(n)
+				p.SkipCopiedFiles()
 				continue
 			}
 			if mayBeLastCopy(p, n, stray) {

@@ -117,12 +117,18 @@ func newIncident(diagnosis *health.Diagnosis, summary *status.Summary, now time.
 	return incident
 }
 
-// verdictBlock returns the lines with which the text output ends.
+// verdictBlock returns the lines with which the text output begins and ends.
 func verdictBlock(diagnosis *health.Diagnosis) page.Block {
 	block := page.Block{Level: timeline.Good, Heading: formatSummary(diagnosis) + formatChecked(diagnosis)}
 	if last := diagnosis.LastLine(); last != "" {
 		block.Lines = []string{block.Heading}
 		block.Heading = last
+	}
+	if first := diagnosis.FirstLines(); diagnosis.Problems() > 0 {
+		block.Lines = append(block.Lines, first...)
+	} else if len(first) > 0 {
+		block.Lines = slices.Concat(first[1:], []string{block.Heading}, block.Lines)
+		block.Heading = first[0]
 	}
 
 	switch {
@@ -152,11 +158,14 @@ func findingSection(diagnosis *health.Diagnosis) page.Section {
 		suggestion := page.Block{Lines: []string{introduceTimeline(diagnosis)}, Command: diagnosis.Timeline}
 		section.Blocks = append(section.Blocks, suggestion)
 	}
+	if decisive := mergeByReason(diagnosis.DecisiveSkips()); len(decisive) > 0 && diagnosis.Problems() == 0 {
+		section.Blocks = append(section.Blocks, skippedBlocks(renderer, decisive)...)
+	}
 	if len(diagnosis.NotChecked) > 0 {
 		section.Blocks = append(section.Blocks, page.Block{
 			Heading:     text.Count(len(diagnosis.NotChecked), "check") + " could not run",
 			Parts:       skippedBlocks(renderer, diagnosis.NotChecked),
-			IsCollapsed: diagnosis.Problems() > 0, // otherwise, they limit what the verdict means
+			IsCollapsed: true,
 		})
 	}
 	return section

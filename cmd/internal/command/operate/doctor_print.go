@@ -16,10 +16,11 @@ import (
 )
 
 const (
-	maxDetailedFindings = 6  // findings that are printed with their reason and fix
-	maxListedFindings   = 18 // findings that are printed at all
-	maxRelatedFindings  = 8  // findings that are listed under their cause
-	maxSeparateSkips    = 4  // skipped checks that are listed without merging them
+	maxDetailedFindings = 6    // findings that are printed with their reason and fix
+	maxListedFindings   = 18   // findings that are printed at all
+	maxRelatedFindings  = 8    // findings that are listed under their cause
+	maxSeparateSkips    = 4    // skipped checks that are listed without merging them
+	maxCommandLength    = 1000 // characters; a longer command would fill the screen
 )
 
 // relatedHeading precedes the other findings that a finding has caused.
@@ -43,12 +44,16 @@ func printDiagnosis(app *cli.App, diagnosis *health.Diagnosis) error {
 		renderer.MaxDetailed = maxDetailedFindings
 		renderer.MaxListed = maxListedFindings
 		renderer.MaxRelated = maxRelatedFindings
+		renderer.MaxCommandLength = maxCommandLength
 		renderer.IsBrief = diagnosis.CanWait
 		renderer.IsEssential = diagnosis.ProtectsData
 		findings = diagnosis.BriefFindings()
 	}
 
 	var b strings.Builder
+	for _, line := range diagnosis.FirstLines() {
+		b.WriteString(output.Paragraph(text.Escape(line), width))
+	}
 	b.WriteString(renderer.Findings(findings))
 	b.WriteString(formatNotChecked(renderer, diagnosis))
 	b.WriteString(formatTimeline(diagnosis))
