@@ -3,6 +3,7 @@
 package conformance
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -283,4 +284,63 @@ func TestBrokersMayNotReadTopics(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestLastCopyIsGivenUp verifies that preflight judges a previous leader by the running cluster. The broker's
+// own metadata log still has the replica that the operator has since removed.
+func TestLastCopyIsGivenUp(t *testing.T) {
+	requireFullSuite(t)
+	t.Parallel()
+	for _, how := range []string{"reassigned", "deleted"} {
+		t.Run(how, func(t *testing.T) {
+			beginParallel(t)
+			c := startClusterWithLastCopy(t)
+			client := connect(t, c.peers[0].address())
+			defer client.Close()
+			if how == "reassigned" {
+				reassignPartition(t, client, cellTopic, 0, assignmentOf(c.peers...)...)
+			} else if _, err := kadm.NewClient(client).DeleteTopic(requestContext(t), cellTopic); err != nil {
+				t.Fatal(err)
+			}
+			got := c.run(t, "preflight", "-c", c.broker.conf, "--kafka-version", c.cell.version)
+			got.mustSucceed(t, "preflight after the replica was "+how)
+		})
+	}
+}
+
+// TestLeaderHasForgottenEpochOfLastCopy deletes the new leader's records, as retention does. Its answer about
+// the previous leader's epoch then looks as if it had had all records.
+func TestLeaderHasForgottenEpochOfLastCopy(t *testing.T) {
+	requireFullSuite(t)
+	beginParallel(t)
+	c := startClusterWithLastCopy(t)
+
+	client := connect(t, c.peers[0].address())
+	defer client.Close()
+	var highWatermark kadm.Offsets
+	highWatermark.AddOffset(cellTopic, 0, -1, -1)
+	deleted, err := kadm.NewClient(client).DeleteRecords(requestContext(t), highWatermark)
+	if err := cmp.Or(err, deleted.Error()); err != nil {
+		t.Fatal(err)
+	}
+
+	got := c.run(t, "preflight", "-c", c.broker.conf, "--kafka-version", c.cell.version)
+	if got.code != 1 || !strings.Contains(got.stdout, "not checked: whether the start") {
+		t.Errorf("preflight has not kept its doubt: %v", got)
+	}
+}
+
+// startClusterWithLastCopy returns a cluster whose stopped broker has records that an unclean election gave up.
+func startClusterWithLastCopy(t *testing.T) *cellCluster {
+	t.Helper()
+	cell := startCell{
+		disk: intactAfterStop, place: afterLossyElection, peer: peerRunning, quorum: quorumLeads,
+		version: newestVersion, replicas: 2,
+	}
+	c := newCellCluster(t, newSharedHost(t, cell.version), cell)
+	c.liveThroughHistory(t)
+	if answer := c.preflight(t, c.broker); !answer.forbidsStart {
+		t.Fatalf("preflight has answered %+v for the last copy of some records", answer)
+	}
+	return c
 }

@@ -34,6 +34,9 @@ func (d cellDisk) isIntact() bool { return d == intactAfterStop || d == intactAf
 
 func (d cellDisk) hasEmptyDirectory() bool { return d == emptyDisk || d == oneOfTwoEmpty }
 
+// hasLostMetadata reports whether the disk lacks the latest files of the metadata log.
+func (d cellDisk) hasLostMetadata() bool { return !d.isIntact() && d != oneOfTwoEmpty && d != withoutTail }
+
 // endsCleanly reports whether the broker's last run ends with a clean shutdown instead of a kill.
 func (d cellDisk) endsCleanly() bool { return d == intactAfterStop || d == earlierCopy }
 
@@ -48,6 +51,10 @@ const (
 	// These places need three replicas.
 	fencedLast  cellPlace = "fenced-last" // all brokers have crashed, and the broker was the last leader
 	reassigning cellPlace = "reassigning" // the same, while an empty fourth broker is becoming the first replica
+
+	// In these places, a peer has been elected uncleanly since the broker has stopped, and has written more.
+	afterHarmlessElection cellPlace = "harmless-election" // the peer had all records
+	afterLossyElection    cellPlace = "lossy-election"    // only the broker had the last records
 )
 
 // cellPeer is the state of the other replicas.
@@ -104,6 +111,11 @@ func (c startCell) hasOldSnapshot() bool {
 	return c.peer == peerStopped && c.place != outOfSync && !c.combined
 }
 
+// isFollower reports whether Kafka has made another broker the leader, or will.
+func (c startCell) isFollower() bool {
+	return c.place == outOfSync || c.place == afterHarmlessElection || c.place == afterLossyElection
+}
+
 // isSlow reports whether the cell waits for minutes.
 func (c startCell) isSlow() bool { return c.hasOldSnapshot() || c.peer == peerLate }
 
@@ -114,7 +126,7 @@ func (c startCell) bootsFirst() bool {
 
 // allStartCells returns the table.
 func allStartCells() []startCell {
-	return slices.Concat(cellsWithTwoReplicas(), cellsOfLateReturns(), cellsWithThreeReplicas())
+	return slices.Concat(cellsWithTwoReplicas(), cellsOfLateReturns(), cellsWithThreeReplicas(), cellsAfterElections())
 }
 
 // cellsWithTwoReplicas combines all dimensions. Every situation can occur with dedicated controllers. One that
@@ -172,6 +184,19 @@ func cellsWithThreeReplicas() []startCell {
 	add(reassigning, peerRunning, intactAfterKill, lastRunSnapshot, withoutTail)
 	add(reassigning, peerStopped, emptyDisk)
 	return cells
+}
+
+// cellsAfterElections have an election that an operator has requested. With three replicas, Kafka 4 has
+// instead elected the last known leader after a crash of all brokers.
+func cellsAfterElections() []startCell {
+	var cells []startCell
+	for _, disk := range []cellDisk{intactAfterStop, intactAfterKill, emptyDisk} {
+		for _, place := range []cellPlace{afterHarmlessElection, afterLossyElection} {
+			cells = append(cells, cellsWithQuorum(startCell{disk: disk, place: place, peer: peerRunning, replicas: 2})...)
+		}
+	}
+	crashed := startCell{disk: intactAfterKill, place: afterHarmlessElection, peer: peerRunning, replicas: 3}
+	return append(cells, cellsWithQuorum(crashed)...)
 }
 
 // cellsWithQuorum completes a cell with a dedicated controller that leads, ensure, and each version.

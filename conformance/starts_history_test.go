@@ -48,6 +48,7 @@ type cellCluster struct {
 	broker       *node
 	peers        []*node // in a reassignment, the last is the new replica
 	acknowledged int     // the records have the values 0, 1, 2 and so on
+	destroyed    [2]int  // the records from the first to before the second value were only on a wiped disk
 
 	blocked        []*node // the nodes whose refusals the operator is following
 	hasWaited      bool    // other nodes have returned while the first command waited
@@ -135,6 +136,8 @@ func (c *cellCluster) liveThroughHistory(t *testing.T) {
 	case reassigning:
 		c.beginReassignment(t)
 		c.crashAllBrokers(t)
+	case afterHarmlessElection, afterLossyElection:
+		c.missElection(t)
 	}
 	c.awaitQuorumState(t)
 	c.damageDisk(t)
@@ -175,13 +178,19 @@ func (c *cellCluster) resumeLeadership(t *testing.T) {
 // watermark.
 func (c *cellCluster) writeRecords(t *testing.T) {
 	t.Helper()
-	client := connect(t, c.peers[0].address(), kgo.MetadataMinAge(200*time.Millisecond), kgo.ProducerLinger(0))
+	c.produceRecords(t)
+	c.awaitHighWatermark(t, cellTopic)
+}
+
+func (c *cellCluster) produceRecords(t *testing.T) {
+	t.Helper()
+	running := sliceutil.Filter(c.replicas(), c.isRunning)
+	client := connect(t, running[0].address(), kgo.MetadataMinAge(200*time.Millisecond), kgo.ProducerLinger(0))
 	defer client.Close()
 	for range recordsPerWrite {
 		produce(t, client, cellTopic, strconv.Itoa(c.acknowledged))
 		c.acknowledged++
 	}
-	c.awaitHighWatermark(t, cellTopic)
 }
 
 func (c *cellCluster) awaitHighWatermark(t *testing.T, topic string) {
@@ -236,6 +245,58 @@ func (c *cellCluster) crashAllBrokers(t *testing.T) {
 	if c.cell.peer == peerRunning {
 		c.startAndAwait(t, c.peers...)
 	}
+}
+
+// missElection stops the broker, and makes a peer the leader in an unclean election.
+func (c *cellCluster) missElection(t *testing.T) {
+	t.Helper()
+	if c.cell.replicas == 3 {
+		c.crashWithPeerAsLastLeader(t)
+		c.writeRecords(t)
+		return
+	}
+
+	c.stopPeersInTurn(t, "shutdown")
+	if c.cell.place == afterLossyElection {
+		replicated := c.acknowledged
+		c.writeRecords(t)
+		if c.cell.disk.hasEmptyDirectory() {
+			c.destroyed = [2]int{replicated, c.acknowledged}
+		}
+	}
+	c.stopBroker(t)
+	c.awaitOtherLeader(t)
+	c.startAndAwait(t, c.peers...)
+
+	client := connect(t, c.peers[0].address())
+	defer client.Close()
+	c.await(t, "the peer is elected", func() error {
+		partitions := kadm.TopicsSet{cellTopic: {0: {}}}
+		_, err := kadm.NewClient(client).ElectLeaders(requestContext(t), kadm.ElectLiveReplica, partitions)
+		return errors.Join(err, c.checkPartition(c.peers[0], c.peers[0]))
+	})
+	c.produceRecords(t) // after a loss, the offsets no longer count the records
+}
+
+// crashWithPeerAsLastLeader is like crashAllBrokers, but the broker is fenced first. The peers then return.
+func (c *cellCluster) crashWithPeerAsLastLeader(t *testing.T) {
+	t.Helper()
+	last, other := c.peers[0], c.peers[1]
+	c.captureDisks(t, crashImage)
+	c.abort(t, c.broker)
+	c.awaitPartition(t, last, last, other)
+	c.abort(t, other)
+	c.awaitPartition(t, last, last)
+	c.abort(t, last)
+	c.restoreDisks(t, crashImage, c.replicas()...)
+
+	c.startAndAwait(t, other, last)
+	c.await(t, "the peers are in sync", func() error {
+		if c.checkPartition(other, last, other) == nil {
+			return nil
+		}
+		return c.checkPartition(last, last, other)
+	})
 }
 
 // beginReassignment replaces the last replica with a broker that is stopped, and so cannot catch up.

@@ -294,13 +294,22 @@ func (c *cellCluster) startNamed(t *testing.T, ids []int32) bool {
 	return len(named) > 0
 }
 
-// passesPreflight reports whether preflight exits with 0 for the files of all nodes.
-func (c *cellCluster) passesPreflight(t *testing.T) bool {
+// A preflightAnswer can neither pass nor forbid a start, as for a node that would wait for a quorum.
+type preflightAnswer struct {
+	hasPassed    bool
+	forbidsStart bool // of the broker
+}
+
+// preflight runs that command on the files of some nodes.
+func (c *cellCluster) preflight(t *testing.T, nodes ...*node) preflightAnswer {
 	t.Helper()
-	files := sliceutil.Map(c.nodes, func(n *node) string { return n.conf })
-	got := c.run(t, slices.Concat([]string{"preflight", "--kafka-version", c.cell.version}, files)...)
-	if got.code != exitOK && got.code != exitProblem {
-		c.fatalf(t, "preflight has given no verdict: %v", got)
+	files := sliceutil.Map(nodes, func(n *node) string { return n.conf })
+	got := c.run(t, slices.Concat([]string{"preflight", "--kafka-version", c.cell.version, "--output", "json"}, files)...)
+
+	var report struct{ Findings []finding.Fix }
+	if err := json.Unmarshal([]byte(got.stdout), &report); err != nil || got.code != exitOK && got.code != exitProblem {
+		c.fatalf(t, "preflight has given no verdict (%v): %v", err, got)
 	}
-	return got.code == exitOK
+	forbidsStart := func(fix finding.Fix) bool { return fix.Prohibits(finding.Start(int32(c.broker.id))) }
+	return preflightAnswer{hasPassed: got.code == exitOK, forbidsStart: slices.ContainsFunc(report.Findings, forbidsStart)}
 }

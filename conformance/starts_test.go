@@ -30,6 +30,8 @@ import (
 //     the cells in testdata/excused_starts.txt.
 //   - An intact disk starts without a refusal, and the printed steps of a refusal keep the records.
 //   - preflight, with the files of all nodes, does not pass a start that loses records.
+//   - preflight, with only the broker's file, does not pass a start that ensure refuses. In neither form
+//     does it forbid the start of an intact disk or of a follower, unless that start loses records.
 //
 // The other brokers pass through ensure too, whenever they start.
 
@@ -73,7 +75,7 @@ func selectCells(t *testing.T) []startCell {
 	random.Shuffle(len(cells), func(i, j int) { cells[i], cells[j] = cells[j], cells[i] })
 	if *selectedCells == "" {
 		// The sample has one quick cell for each disk, in which Kafka could elect the broker.
-		isLeftOut := func(cell startCell) bool { return cell.place == outOfSync || cell.isSlow() }
+		isLeftOut := func(cell startCell) bool { return cell.isFollower() || cell.isSlow() }
 		candidates := sliceutil.Reject(cells, isLeftOut)
 		byDisk := sliceutil.GroupBy(candidates, func(cell startCell) cellDisk { return cell.disk })
 		return sliceutil.Map(byDisk, func(cells []startCell) startCell { return cells[0] })
@@ -96,7 +98,8 @@ func runStartCell(t *testing.T, host *sharedHost, cell startCell, isExcused bool
 	defer func(began time.Time) { c.reportCell(t, outcome, began) }(time.Now())
 
 	c.liveThroughHistory(t)
-	passesPreflight := c.passesPreflight(t)
+	withAllFiles := c.preflight(t, c.nodes...)
+	withOwnFile := c.preflight(t, c.broker)
 	seen := c.collectFacts(t)
 	if cell.place == unfencedLeader {
 		if err := c.checkPartition(c.broker, c.replicas()...); err != nil {
@@ -114,7 +117,9 @@ func runStartCell(t *testing.T, host *sharedHost, cell startCell, isExcused bool
 		outcome = cell.command + " passes once its steps are followed"
 		c.followRefusals(t, c.broker, fixes)
 	} else if cell.disk.hasEmptyDirectory() {
-		passesPreflight = c.passesPreflight(t) // before the formatting, the broker could not start at all
+		// Before the formatting, the broker could not start at all.
+		withAllFiles = c.preflight(t, c.nodes...)
+		withOwnFile = c.preflight(t, c.broker)
 	}
 
 	lost := c.startAndCountLost(t)
@@ -134,6 +139,12 @@ func runStartCell(t *testing.T, host *sharedHost, cell startCell, isExcused bool
 		outcome += ", which is excused"
 	}
 
+	c.judgeOwnFile(t, withOwnFile, hasPassed, lost)
+	if c.isKnownHarmless(hasPassed, lost) && withAllFiles.forbidsStart {
+		c.errorf(t, "preflight has forbidden a start that loses nothing")
+	}
+
+	passesPreflight := withAllFiles.hasPassed
 	isHarmful := lost > 0 || c.wasPeerRefused
 	hasOtherOrder := !hasPassed || c.hasWaited && !cell.disk.isIntact()
 	if passesPreflight && hasOtherOrder {
@@ -141,19 +152,43 @@ func runStartCell(t *testing.T, host *sharedHost, cell startCell, isExcused bool
 		c.abort(t, c.nodes...)
 		again := newCellCluster(t, host, cell)
 		again.liveThroughHistory(t)
-		passesPreflight = again.passesPreflight(t)
+		passesPreflight = again.preflight(t, again.nodes...).hasPassed
 		isHarmful = passesPreflight && (again.startAndCountLost(t) > 0 || again.wasPeerRefused)
 	}
 	if passesPreflight && isHarmful {
 		c.errorf(t, "preflight has passed a start that loses records")
 	}
-	if !passesPreflight && cell.disk.isIntact() {
+	if !passesPreflight && cell.disk.isIntact() && lost == 0 {
 		c.errorf(t, "preflight has failed for an intact disk")
 	}
 
 	// format has the same facts as ensure, and applies the same decision if it knows that the cluster has run.
 	if *recordsCells && cell.command == "ensure" && !t.Failed() {
 		c.saveScenario(t, seen, outcome)
+	}
+}
+
+// isKnownHarmless reports whether the broker's start has lost nothing, and no other order of the starts could have.
+func (c *cellCluster) isKnownHarmless(hasPassed bool, lost int) bool {
+	if !hasPassed || lost > 0 {
+		return false
+	}
+	return c.cell.disk.isIntact() || c.cell.isFollower() && c.cell.quorum == quorumLeads
+}
+
+// judgeOwnFile judges the answer of preflight for the broker's file alone.
+func (c *cellCluster) judgeOwnFile(t *testing.T, answer preflightAnswer, hasPassed bool, lost int) {
+	t.Helper()
+	isHarmless := c.isKnownHarmless(hasPassed, lost)
+	switch {
+	case isHarmless && answer.forbidsStart:
+		c.errorf(t, "preflight on the broker's file has forbidden a start that loses nothing")
+	case isHarmless && c.cell.quorum == quorumLeads && !answer.hasPassed:
+		c.errorf(t, "preflight on the broker's file has failed for a start that loses nothing")
+	case answer.hasPassed && !hasPassed && !c.hasWaited:
+		c.errorf(t, "preflight on the broker's file has passed a start that %s refuses", c.cell.command)
+	case c.cell.place == afterLossyElection && lost > 0 && !answer.forbidsStart:
+		c.errorf(t, "preflight on the broker's file has not forbidden a start that deletes the last copy")
 	}
 }
 
@@ -174,9 +209,9 @@ func (c *cellCluster) checkDecision(t *testing.T, decision start.Decision, hasPa
 // first to register.
 func (c *cellCluster) startBrokerFirst(t *testing.T) {
 	t.Helper()
-	// A controller with an empty disk exits if another voter still names it as the leader. It can start
-	// only after the other voters have held an election.
-	c.toleratesExits = c.cell.combined && c.cell.disk == emptyDisk
+	// A controller that has forgotten its election exits if another voter still names it as the leader. It
+	// can start only after the other voters have held an election.
+	c.toleratesExits = c.cell.combined && c.cell.disk.hasLostMetadata()
 	defer func() { c.toleratesExits = false }()
 	hasExited := func() bool { return !c.isRunning(c.broker) }
 
@@ -248,7 +283,8 @@ func (c *cellCluster) startAndCountLost(t *testing.T) int {
 
 	lost := 0
 	for i := range c.acknowledged {
-		if !slices.Contains(values, strconv.Itoa(i)) {
+		isDestroyed := c.destroyed[0] <= i && i < c.destroyed[1]
+		if !isDestroyed && !slices.Contains(values, strconv.Itoa(i)) {
 			lost++
 		}
 	}

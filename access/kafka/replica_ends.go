@@ -154,7 +154,7 @@ func newConsumerFetch(
 	}
 
 	request := kmsg.NewPtrFetchRequest()
-	request.ReplicaID = -1 // a consumer
+	request.ReplicaID = consumerReplicaID
 	request.Topics = slices.Collect(maps.Values(topics))
 	return request
 }

@@ -107,6 +107,7 @@ func (f *Forgetter) forgetNode(o omission, n facts.Node) *facts.Node {
 	remove(o, facts.KindLiveMetadata, &n.StalledReplicas)
 	remove(o, facts.KindLiveMetadata, &n.AreStalledReplicasDenied)
 	remove(o, facts.KindLiveMetadata, &n.NewerBroker)
+	forget(o, facts.KindLiveMetadata, &n.EpochEnds)
 	forget(o, facts.KindLiveMetadata, &n.KeptTopicConfigs)
 	forget(o, facts.KindNetwork, &n.Network)
 	forgetValues(o, facts.KindStores, &n.Stores)

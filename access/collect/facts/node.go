@@ -8,6 +8,7 @@ import (
 	"github.com/kraftctl/kraftctl/format"
 	"github.com/kraftctl/kraftctl/internal/identity"
 	"github.com/kraftctl/kraftctl/kraft/config"
+	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 // Node holds the facts about one node.
@@ -83,6 +84,11 @@ type Node struct {
 	// AreStalledReplicasDenied is true if StalledReplicas may be incomplete without the live metadata,
 	// because a running broker has denied the Describe or Read permission for a topic.
 	AreStalledReplicasDenied bool `json:"stalledReplicasDenied,omitempty"`
+
+	// EpochEnds has, by TOPIC-PARTITION, where the last leader epoch of a replica ends in the log of the running
+	// leader. It covers the replicas of a stopped broker that have been out of sync since an unclean election.
+	// It omits those whose leader has not answered, and is unknown if no leader has.
+	EpochEnds Fact[map[string]metalog.OffsetAndEpoch] `json:"epochEnds,omitzero"`
 
 	// NewerBroker is collected for the only controller if it is about to start. It is nil unless a running
 	// broker has metadata that the controller's log lacks.

@@ -55,7 +55,9 @@ func ReadChangesBeforeStart(c *facts.Cluster, connector Connector, logs map[*fac
 		return n.Config.Known() && n.Config.Value.Refusal == nil
 	})
 	if c.LiveMetadata.Known() && isConfigured {
-		c.Recent = fetchRecentChanges(connector, quorum.ControllerOptions(node.Settings()), c.LiveMetadata.Value.Image)
+		controllers := quorum.ControllerOptions(node.Settings())
+		c.Recent = fetchRecentChanges(connector, controllers, c.LiveMetadata.Value.Image)
+		queryEpochEnds(c, connector, controllers)
 	} else if local := c.NodeWithNewestLog(); logs[local] != nil {
 		c.Recent = facts.Gather(func() (*timeline.Recent, error) {
 			return readLocalChanges(logs[local], local.MetadataLog.Value.State.Image)

@@ -54,6 +54,7 @@ func (q *Querier) QueryAll(cluster *Cluster, readFiles func()) {
 		QueryElectionFacts(cluster.Facts, q.Connector, cluster.LeaderRoute().Options)
 		compareHistories(cluster.Facts, q.Connector, cluster.LeaderRoute().Options, cluster.Logs)
 		ReadLaterRecords(cluster.Facts, q.Connector, cluster.LeaderRoute().Options)
+		queryEpochEnds(cluster.Facts, q.Connector, cluster.LeaderRoute().Options)
 		readKeptTopicConfigs(cluster.Facts, cluster.Logs)
 	}
 	group.Wait()

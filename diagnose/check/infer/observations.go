@@ -25,11 +25,19 @@ func LatestMetadata(p *check.Pass) *image.Image {
 	return p.SettledMetadata(metadata)
 }
 
-// LastKnownMetadata returns the observed metadata, or else the most up-to-date copy on a
-// node's disk. It is nil if there is neither.
+// LastKnownMetadata returns the observed metadata, that of the running cluster, or else the most
+// up-to-date copy on a node's disk. It is nil if there is none.
 func LastKnownMetadata(p *check.Pass) (*image.Image, finding.Place) {
 	if metadata, place := p.ObservedMetadata(); metadata != nil {
 		return metadata, place
+	}
+	if live := p.Cluster.LiveMetadata; live.Known() {
+		// Before a start, the controllers are queried for the metadata alone, through a node's file.
+		var place finding.Place
+		if len(p.GivenNodes) > 0 {
+			place.File = p.GivenNodes[0].File
+		}
+		return live.Value.Image, place
 	}
 	if n := p.Cluster.NodeWithNewestLog(); n != nil {
 		return n.MetadataLog.Value.State.Image, finding.Place{File: n.Settings().MetadataLogDir}

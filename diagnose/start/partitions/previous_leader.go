@@ -18,7 +18,6 @@ import (
 	"github.com/kraftctl/kraftctl/internal/text"
 	"github.com/kraftctl/kraftctl/kraft/image"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
-	"github.com/kraftctl/kraftctl/kraft/metalog"
 )
 
 var uncleanElection = finding.Register(finding.Rule{
@@ -54,36 +53,56 @@ var PreviousLeadersCheck = &check.Check{
 	Cluster: checkPreviousLeaders,
 }
 
-// A lastCopy is a replica that may have records which the new leader lacks, because it has not been in
-// the ISR since the election.
-type lastCopy struct {
-	broker    int32
-	partition string
-
-	// truncatedBy is the action that makes the replica follow the leader. It is empty if the broker
-	// serves the replica, and so needs no action.
-	truncatedBy finding.Verb
-
-	// If the disks of both brokers were read, only the replica has the offsets from first to last.
-	isCompared  bool
-	first, last int64
-}
-
 func checkUncleanElections(p *check.Pass) {
 	now := infer.PresentTime(p)
-	reportUncleanElections(p, func(election timeline.UncleanElection, endangered []lastCopy) bool {
-		return len(endangered) > 0 || infer.TimeBetween(election.Time, now) <= timeline.FaultPeriod
+	reportUncleanElections(p, func(election timeline.UncleanElection, endangered []lastCopy) ([]lastCopy, bool) {
+		return endangered, len(endangered) > 0 || infer.TimeBetween(election.Time, now) <= timeline.FaultPeriod
 	})
 }
 
+// checkPreviousLeaders prohibits only the starts that are known to delete records. After a crash of all
+// brokers, Kafka elects the last known leader uncleanly, and usually nothing is lost.
 func checkPreviousLeaders(p *check.Pass) {
-	reportUncleanElections(p, func(_ timeline.UncleanElection, endangered []lastCopy) bool {
-		return slices.ContainsFunc(endangered, func(c lastCopy) bool { return p.IsPassed(c.broker) })
+	uncompared := map[int32][]string{}
+	reportUncleanElections(p, func(_ timeline.UncleanElection, endangered []lastCopy) ([]lastCopy, bool) {
+		var proved []lastCopy
+		for _, c := range endangered {
+			if c.isCompared {
+				proved = append(proved, c)
+			} else if p.IsPassed(c.broker) && c.truncatedBy != "" {
+				uncompared[c.broker] = append(uncompared[c.broker], c.partition)
+			}
+		}
+		return proved, len(proved) > 0
 	})
+
+	for _, id := range sliceutil.SortedKeys(uncompared) {
+		p.SkipItem(uncomparedReplicas(p.PassedNode(id), uncompared[id]))
+	}
 }
+
+// uncomparedReplicas returns the entry for replicas that may have the records which an unclean election gave up.
+func uncomparedReplicas(n *check.Node, partitions []string) finding.Skipped {
+	because := "an unclean election has taken place, and the replicas could not be compared with the new leader"
+	if reason := n.Facts.EpochEnds.Reason; reason.Message != "" {
+		because += " (" + reason.Message + ")"
+	}
+	return finding.Skipped{
+		What:      fmt.Sprintf("whether the start of %s deletes records of %s", n.Title(), joinDistinct(partitions)),
+		Because:   because,
+		IsFailure: true,
+		Fix: finding.Fixf("Run this command again with the configuration file of %s while the leaders are running, "+
+			"or pass their disks too.", n.Title()).
+			Thenf("If that is impossible or does not help, copy those partition directories to a place outside log.dirs before " +
+				"the start."),
+	}
+}
+
+// An electionFilter decides whether to report an election, and which of the endangered replicas to name.
+type electionFilter func(election timeline.UncleanElection, endangered []lastCopy) (named []lastCopy, isSelected bool)
 
 // reportUncleanElections reports the selected elections in one finding.
-func reportUncleanElections(p *check.Pass, isSelected func(timeline.UncleanElection, []lastCopy) bool) {
+func reportUncleanElections(p *check.Pass, filter electionFilter) {
 	if len(p.Cluster.Recent.Value.Elections) == 0 {
 		return
 	}
@@ -109,11 +128,12 @@ func reportUncleanElections(p *check.Pass, isSelected func(timeline.UncleanElect
 			return slices.Contains(partition.Replicas, id) && !slices.Contains(partition.Removing, id)
 		})
 		name := metadata.PartitionName(topic.Name, election.Partition)
-		endangered := findLastCopies(p, election, name)
+		endangered := findLastCopies(p, state, election, name)
 		for i, c := range endangered {
 			endangered[i].truncatedBy = truncatingAction(p, state.Brokers[c.broker], &partition)
 		}
-		if !isSelected(election, endangered) {
+		endangered, isSelected := filter(election, endangered)
+		if !isSelected {
 			continue
 		}
 		latest = max(latest, election.Time)
@@ -143,50 +163,6 @@ func reportUncleanElections(p *check.Pass, isSelected func(timeline.UncleanElect
 			Thenf("Unless availability matters more than the records, set %s=false.", facts.Unclean)
 	}
 	p.Report(f.WithEvidence(describeLastCopies(copies)...))
-}
-
-// findLastCopies returns the replicas of the brokers that have been absent since an election, unless their
-// disks prove that the leader has all of their records. partition is the name of the election's partition.
-func findLastCopies(p *check.Pass, election timeline.UncleanElection, partition string) []lastCopy {
-	var copies []lastCopy
-	for _, broker := range election.Absent {
-		found := lastCopy{broker: broker, partition: partition}
-		replica, end, hasReplica := p.ReplicaOnDisk(broker, partition, election.TopicID)
-		leader, leaderEnd, hasLeader := p.ReplicaOnDisk(election.Leader, partition, election.TopicID)
-
-		// An older copy of the leader's disk does not show where the new epoch begins.
-		if hasReplica && hasLeader && leader.LatestEpoch >= election.LeaderEpoch {
-			found.first, found.isCompared = metalog.EndOfCommonEpochs(
-				replica.Epochs, metalog.OffsetAndEpoch{Offset: end.EndOffset, Epoch: end.LeaderEpoch},
-				leader.Epochs, leaderEnd.EndOffset)
-			found.last = end.EndOffset - 1
-
-			// A leader that was empty has no earlier epoch.
-			if !found.isCompared && len(leader.Epochs) > 0 && leader.Epochs[0].Offset == 0 {
-				found.isCompared = true
-				found.first = 0
-			}
-			found.first = max(found.first, replica.FirstSegmentOffset)
-		}
-		if !found.isCompared || found.first <= found.last {
-			copies = append(copies, found)
-		}
-	}
-	return copies
-}
-
-// truncatingAction returns [lastCopy.truncatedBy]. broker is nil if it is not registered.
-func truncatingAction(p *check.Pass, broker *image.Broker, partition *image.Partition) finding.Verb {
-	if broker == nil || broker.Fenced {
-		return finding.VerbStart
-	}
-	if n := p.LocalNode(broker.ID); n != nil && !n.Facts.MayBeServing() {
-		return finding.VerbStart // the controllers have not fenced the broker yet
-	}
-	if !broker.HasOnlineReplica(partition) {
-		return finding.VerbRestart // a broker uses a repaired disk only after a restart
-	}
-	return ""
 }
 
 // describeLastCopies returns a line of evidence for each broker.

@@ -73,7 +73,7 @@ version that accepts the files.
 Exit codes:
   0  the nodes can start; there may be warnings, such as corruption that Kafka repairs at startup
   1  a node will not start, must not start yet, or would lose or ignore data, even if the finding is
-     a warning; or a request or a read failed
+     a warning; or a required check could not run
   2  invalid arguments or input, or the answer depends on records that kraftctl cannot read`,
 		Example: `  kraftctl preflight -c server.properties
   kraftctl preflight -c controller1.properties -c controller2.properties -c controller3.properties
