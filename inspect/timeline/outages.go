@@ -60,6 +60,9 @@ func OutageCells(o *outage.Outage) []string {
 	duration := formatDuration(o.Duration())
 	if o.IsUpperBound() {
 		duration = "up to " + duration
+	} else if o.Kind == outage.BrokerFenced && o.BeganEarlier() {
+		// A crashed broker is down before its fencing. Unlike a partition, it has no row for that time.
+		duration = "at least " + duration
 	}
 	return []string{start, end, duration, describeOutage(o)}
 }

@@ -87,7 +87,7 @@ func TestOverviewListsLeaderGaps(t *testing.T) {
 	// The active controller of the recorded cluster was stopped three times.
 	text := renderVerboseText(t, readEvents(t, timeline.DefaultOptions(), quorumLog(t)), 1)
 	checkContains(t, text, "# The quorum had no leader for up to 5.7s in 3 gaps; the longest lasted up to 3.3s, from ")
-	checkContains(t, text, "up to 319ms  the quorum had no leader until controller 1 was elected in epoch 5")
+	checkContains(t, text, "up to 319ms     the quorum had no leader until controller 1 was elected in epoch 5")
 }
 
 func TestOverviewFitsTheFirstScreen(t *testing.T) {
