@@ -78,17 +78,10 @@ func summarize(report *outage.Report, s scope, isShort bool) *Summary {
 func describeImpact(report *outage.Report, s scope) string {
 	hasAllKinds := s.partitionKinds == len(partitionOutageKinds)
 	if report.IncidentCount == 0 {
-		headline := "The log shows no outages in this period"
-		switch {
-		case !s.isSearched, report.OutageCount > 0 && !hasAllKinds:
+		if !s.isSearched || report.OutageCount > 0 && !hasAllKinds {
 			return ""
-		case report.OutageCount > 0:
-			headline = "The log shows no outages of partitions in this period"
 		}
-		if s.isFiltered {
-			headline += " that match the filters"
-		}
-		return headline
+		return describeNoIncidents(report, s)
 	}
 
 	headline := "Writes with acks=all may have failed for"
@@ -111,6 +104,24 @@ func describeImpact(report *outage.Report, s scope) string {
 	return headline + "; the log records " + recorded + " of that time"
 }
 
+// describeNoIncidents returns the headline of a search that has found no outage of partitions.
+func describeNoIncidents(report *outage.Report, s scope) string {
+	outages := "outages"
+	if report.OutageCount > 0 {
+		outages = "outages of partitions"
+	}
+
+	headline := "The log shows no " + outages + " in this period"
+	if s.endsBeforeLog {
+		// Only its last record shows a stall, so the rest of the log can show one in this period.
+		headline = "The records of this period show no " + outages
+	}
+	if s.isFiltered {
+		headline += " that match the filters"
+	}
+	return headline
+}
+
 // describeLimits returns the sentences that must accompany every claim about outages.
 func describeLimits(s scope) string {
 	timeouts := s.timeouts.OrDefaults()
@@ -129,12 +140,14 @@ func describeLimits(s scope) string {
 	if s.hasEarlyRecords {
 		hidden = append(hidden, "some stalls in the records that no snapshot precedes")
 	}
-	last := "last record"
 	if s.endsBeforeLog {
-		last = "last selected record"
+		hidden = append(hidden, "a stall in this period that Kafka noticed later (to find it, select a later end)")
 	}
 	hidden = append(hidden, "a leader that hangs but keeps its session",
-		"a fault that Kafka did not notice, such as a short pause", "the time after the "+last)
+		"a fault that Kafka did not notice, such as a short pause")
+	if !s.endsBeforeLog {
+		hidden = append(hidden, "the time after the last record")
+	}
 
 	return fmt.Sprintf("Assumes %s and %s. Not shown: %s.",
 		setting("broker.session.timeout.ms", timeouts.Session, s.timeouts.Session),

@@ -40,6 +40,21 @@ func TestPeriodWithoutOutagesIsStated(t *testing.T) {
 	}
 }
 
+func TestRangeThatEndsDuringAStallClaimsNothingAboutTheLog(t *testing.T) {
+	node := newBusyLedger()
+	end, err := node.Log(t).End()
+	if err != nil {
+		t.Fatal(err)
+	}
+	fenceSecondBroker(node, epoch1, true)
+
+	opts := timeline.DefaultOptions()
+	opts.To = end.Offset - 1
+	summary := readEvents(t, opts, node.Log(t)).Summary()
+	checkContains(t, summary.Headline, "The records of this period show no outages")
+	checkContains(t, summary.Limits, "Not shown: a stall in this period that Kafka noticed later")
+}
+
 func TestLimitsOfTheSummary(t *testing.T) {
 	const unreadable = "outages in unreadable records"
 	tests := []struct {
@@ -54,7 +69,7 @@ func TestLimitsOfTheSummary(t *testing.T) {
 			options: func(o *timeline.Options) { o.Timeouts = outage.Timeouts{Session: time.Minute, Lag: time.Second} },
 			want:    "session.timeout.ms=60000 and replica.lag.time.max.ms=1000.",
 		},
-		{name: "range", options: func(o *timeline.Options) { o.To = 5 }, want: "after the last selected record."},
+		{name: "range", options: func(o *timeline.Options) { o.To = 5 }, want: "that Kafka noticed later"},
 		{
 			name:    "corrupt record",
 			history: func(n *lab.Node) { n.FlipBit(3).Append(epoch1, &metadata.NoOpRecord{}) },
