@@ -46,6 +46,7 @@ type scope struct {
 	isSearched     bool // the reading has looked for outages
 	isFiltered     bool
 	endsBeforeLog  bool
+	hasDiverged    bool
 
 	lacksMinISR, hasEarlyRecords, hasUnreadableRecords bool
 }
@@ -134,6 +135,9 @@ func describeLimits(s scope) string {
 	}
 
 	var hidden []string
+	if s.hasDiverged {
+		hidden = append(hidden, "outages in the logs that have diverged from the most advanced log")
+	}
 	if s.hasUnreadableRecords {
 		hidden = append(hidden, "outages in unreadable records")
 	}

@@ -102,6 +102,15 @@ func TestLimitsOfTheSummary(t *testing.T) {
 	}
 }
 
+func TestLimitsNameDivergedLogs(t *testing.T) {
+	logs := logsWithDivergedPasswords(t)
+	checkContains(t, readEvents(t, timeline.DefaultOptions(), logs...).Totals().Limits, "the logs that have diverged")
+
+	if got := readEvents(t, timeline.DefaultOptions(), logs[0]).Totals().Limits; strings.Contains(got, "diverged") {
+		t.Errorf("for one log: got %q, want nothing about diverged logs", got)
+	}
+}
+
 func TestIncidents(t *testing.T) {
 	dropFirstBroker := func(n *lab.Node) {
 		r := changeLedger(0, keepsLeader, 2)
