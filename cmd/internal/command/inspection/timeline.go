@@ -8,6 +8,7 @@ import (
 	"path"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -201,6 +202,27 @@ func (f *timelineFlags) check() error {
 	return f.html.Check()
 }
 
+// describeFilters returns the flags that select events by their subject or kind, or "" if there are none.
+func (f *timelineFlags) describeFilters() string {
+	var args []string
+	if f.topic != "" {
+		args = append(args, "--topic", f.topic)
+	}
+	if f.Partition != nil {
+		args = append(args, "--partition", fmt.Sprint(*f.Partition))
+	}
+	if f.Broker != nil {
+		args = append(args, "--broker", fmt.Sprint(f.Broker.ID()))
+	}
+	if f.User != "" {
+		args = append(args, "--user", f.User)
+	}
+	if len(f.kinds) > 0 {
+		args = append(args, "--kind", strings.Join(f.kinds, ","))
+	}
+	return strings.Join(args, " ")
+}
+
 // runTimeline prints the events in the logs at paths, or writes them as an HTML page. The exit
 // code is 1 if a log is corrupt.
 func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
@@ -243,7 +265,7 @@ func runTimeline(app *cli.App, paths []string, flags *timelineFlags) error {
 		err = noteUnattributed(app, search, targets.List...)
 	}
 	// Defaults and wildcard ACLs have events even if the name is mistyped.
-	if err == nil && flags.Topic != nil && !events.HasTopic && !flags.html.IsRequested() {
+	if err == nil && flags.Topic != nil && !events.HasTopic {
 		err = noteIfTopicIsUnknown(app, logs, flags.Topic.String())
 	}
 	if err == nil && events.HasEvents {
@@ -304,6 +326,11 @@ func noteIfTopicIsUnknown(app *cli.App, logs []*metalog.Log, pattern string) err
 
 // writePage writes the timeline to the file in --html.
 func writePage(app *cli.App, events *timeline.Timeline, flags *timelineFlags) error {
+	// The reader of the page has not seen the command, and would mistake its totals for those of the cluster.
+	if filters := flags.describeFilters(); filters != "" {
+		events.Notes = append(events.Notes, "this page has only the events and outages that match "+filters)
+	}
+
 	document, err := page.New(events, nil)
 	if err != nil {
 		return err
