@@ -69,6 +69,11 @@ func summarize(report *outage.Report, s scope, isShort bool) *Summary {
 		Incidents: summarizeIncidents(report, incidentLimit),
 		Quorum:    describeGaps(report),
 	}
+	for _, table := range []*SummaryTable{&summary.Topics, &summary.Incidents} {
+		if isShort && table.Omission != "" {
+			table.Omission += "; pass --limit 0 to list all"
+		}
+	}
 	if summary.Headline != "" || report.OutageCount > 0 && s.hasUnreadableRecords {
 		summary.Limits = describeLimits(s)
 	}

@@ -188,6 +188,22 @@ func TestIncidents(t *testing.T) {
 	}
 }
 
+func TestShortSummaryTellsHowToListAllIncidents(t *testing.T) {
+	const hint = "and 1 shorter incident; pass --limit 0 to list all\n"
+	node := newBusyLedger()
+	for range timeline.MaxListedOutages + 1 {
+		dropFollower(node, epoch1)
+		node.Append(epoch1, changeLedger(0, keepsLeader, 1, 2))
+		idle(node, epoch1, time.Minute)
+	}
+	checkContains(t, renderText(t, readEvents(t, timeline.DefaultOptions(), node.Log(t)), 1), hint)
+
+	text := renderText(t, readEvents(t, timeline.DefaultOptions(), node.Log(t)), 0)
+	if strings.Contains(text, "shorter incident") {
+		t.Errorf("without a limit: got\n%s\nwant all incidents", text)
+	}
+}
+
 func TestKeepingFewerOutagesChangesNoLimitedText(t *testing.T) {
 	log := chaoticNode(chaoticRecords(1, chaoticLength), 0).Log(t)
 	opts := timeline.DefaultOptions()
