@@ -108,13 +108,10 @@ type Directory struct {
 }
 
 // FindFailedDirectories counts the replicas in each log directory that its broker does not list as online.
-func FindFailedDirectories(state *image.Image) map[Directory]int {
+// Such a replica is neither in sync nor the leader, so only the unsettled topics of state are needed.
+func FindFailedDirectories(state *image.Image, unsettled []*image.Topic) map[Directory]int {
 	counts := map[Directory]int{}
-	for id := range state.Topics.IDs() {
-		topic := state.Topics.ByID(id)
-		if !topic.HasUnsettled() {
-			continue // a replica in a failed directory is neither in sync nor the leader
-		}
+	for _, topic := range unsettled {
 		for p := range topic.Partitions() {
 			for i, replica := range p.Replicas {
 				broker := state.Brokers[replica]

@@ -3,6 +3,7 @@ package outage
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
@@ -29,9 +30,16 @@ func (i *Incident) End() int64 { return i.span.end }
 // UpTo returns the recorded and the possible time.
 func (i *Incident) UpTo() time.Duration { return toDuration(i.span.length()) }
 
+// TopicCount returns the length of [Incident.Topics], without sorting the names.
+func (i *Incident) TopicCount() int {
+	ranks := sliceutil.Map(i.topics, func(a *topicAccount) int32 { return a.rank })
+	slices.Sort(ranks)
+	return len(slices.Compact(ranks))
+}
+
 // Topics returns the sorted names of the affected topics.
 func (i *Incident) Topics() []string {
-	slices.SortFunc(i.topics, func(a, b *topicAccount) int { return cmp.Compare(a.rank, b.rank) })
+	slices.SortFunc(i.topics, func(a, b *topicAccount) int { return strings.Compare(a.name, b.name) })
 	i.topics = slices.Compact(i.topics)
 	return sliceutil.Map(i.topics, func(a *topicAccount) string { return a.name })
 }

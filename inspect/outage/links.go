@@ -58,6 +58,12 @@ func (l *BrokenLinks) merge(other *BrokenLinks) {
 
 // insertID adds an ID to a sorted set.
 func insertID(set []int32, id int32) []int32 {
+	// Broker IDs are usually consecutive, which saves the search for nearly every removal from an ISR.
+	if len(set) > 0 {
+		if i := int(id) - int(set[0]); i >= 0 && i < len(set) && set[i] == id {
+			return set
+		}
+	}
 	if i, exists := slices.BinarySearch(set, id); !exists {
 		return slices.Insert(set, i, id)
 	}

@@ -10,9 +10,9 @@ const (
 	defaultSizeLimit = 1_000_000 // see [Options.SizeLimit]
 )
 
-// A period is an outage or an incident.
+// A period is an outage, an incident or the total of a topic.
 type period[T any] interface {
-	*Outage | *Incident
+	*Outage | *Incident | *topicAccount
 	compare(T) int // orders by decreasing duration
 	size() int
 }

@@ -10,20 +10,24 @@ import (
 type Report struct {
 	// UpTo is the recorded and the possible time in which any partition could not be written with acks=all.
 	UpTo, Recorded time.Duration
-	Topics         []TopicTotal // longest first
+	Topics         []TopicTotal // longest first, up to the limit of [Tracker.Report]
 
 	// These count all outages and incidents, including those that exceed the limits of the lists.
 	OutageCount, IncidentCount int
+	TopicCount                 int // of the affected topics
 
 	Gaps       int // in the quorum
 	Leaderless time.Duration
 
 	outages   map[Kind][]*Outage // longest first
 	incidents []*Incident        // longest first
+	accounts  *topicAccounts
 }
 
 // Outages returns the longest outages, up to limit of each kind, longest first.
 func (r *Report) Outages(limit int) []*Outage {
+	r.accounts.rank()
+
 	var outages []*Outage
 	for _, list := range r.outages {
 		outages = append(outages, list[:min(len(list), limit)]...)

@@ -51,7 +51,7 @@ func (c *openCount) end(time int64) int64 {
 // it has only what single stalls need, and fills one cache line.
 type topicAccount struct {
 	name     string
-	rank     int32 // the place of name among all accounts; set by [topicAccounts.totals]
+	rank     int32 // unique; in the order of the names after [topicAccounts.rank]
 	incident int32 // the number of the latest incident that lists the topic
 
 	latest  span  // the latest period with outages of any level
@@ -137,65 +137,50 @@ type TopicTotal struct {
 }
 
 func (a *topicAccount) total() TopicTotal {
-	total := TopicTotal{
+	return TopicTotal{
 		Topic:      a.name,
-		Partitions: bits.OnesCount64(a.firstPartitions),
-		UpTo:       toDuration(a.settled + a.latest.length()),
+		Partitions: a.partitionCount(),
+		UpTo:       a.upTo(),
+		Recorded:   a.recorded(),
+		IsOngoing:  a.details != nil && a.details.isOngoing,
 	}
+}
+
+func (a *topicAccount) partitionCount() int {
+	count := bits.OnesCount64(a.firstPartitions)
+	if a.details != nil {
+		for _, block := range a.details.otherPartitions {
+			count += bits.OnesCount64(block)
+		}
+	}
+	return count
+}
+
+func (a *topicAccount) upTo() time.Duration {
+	millis := a.settled + a.latest.length()
+	if a.details != nil {
+		for _, s := range a.details.earlier {
+			millis += s.length()
+		}
+	}
+	return toDuration(millis)
+}
+
+func (a *topicAccount) recorded() time.Duration {
 	if a.details == nil {
-		return total
+		return 0
 	}
-
-	for _, s := range a.details.earlier {
-		total.UpTo += toDuration(s.length())
-	}
-	for _, block := range a.details.otherPartitions {
-		total.Partitions += bits.OnesCount64(block)
-	}
-	total.Recorded = toDuration(a.details.recorded)
-	total.IsOngoing = a.details.isOngoing
-	return total
+	return toDuration(a.details.recorded)
 }
 
-// topicAccounts has the account of each topic that has had an outage.
-type topicAccounts struct {
-	byName map[string]*topicAccount
-	latest *topicAccount // Kafka writes the changes of a topic together
-}
+// size is 0, because a total lists nothing.
+func (a *topicAccount) size() int { return 0 }
 
-// of returns the account of a topic, and opens it if necessary.
-func (l *topicAccounts) of(name string) *topicAccount {
-	if l.latest != nil && l.latest.name == name {
-		return l.latest
+// compare orders accounts by decreasing time, and then by name.
+func (a *topicAccount) compare(other *topicAccount) int {
+	order := cmp.Or(cmp.Compare(other.upTo(), a.upTo()), cmp.Compare(other.recorded(), a.recorded()))
+	if order != 0 {
+		return order
 	}
-	l.latest = l.byName[name]
-	if l.latest == nil {
-		l.latest = &topicAccount{name: name}
-		l.byName[name] = l.latest
-	}
-	return l.latest
-}
-
-// totals ranks the accounts, and returns the totals of the affected topics, longest first.
-func (l *topicAccounts) totals() []TopicTotal {
-	accounts := make([]*topicAccount, 0, len(l.byName))
-	for _, account := range l.byName {
-		accounts = append(accounts, account)
-	}
-	slices.SortFunc(accounts, func(a, b *topicAccount) int { return strings.Compare(a.name, b.name) })
-
-	totals := make([]TopicTotal, 0, len(accounts))
-	for rank, account := range accounts {
-		account.rank = int32(rank)
-		if total := account.total(); total.Partitions > 0 {
-			totals = append(totals, total)
-		}
-	}
-	slices.SortFunc(totals, func(a, b TopicTotal) int {
-		if order := cmp.Or(cmp.Compare(b.UpTo, a.UpTo), cmp.Compare(b.Recorded, a.Recorded)); order != 0 {
-			return order
-		}
-		return strings.Compare(a.Topic, b.Topic)
-	})
-	return totals
+	return strings.Compare(a.name, other.name)
 }

@@ -2,6 +2,7 @@ package outage
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -27,7 +28,7 @@ type Options struct {
 // A PartitionUpdate is the state of a partition from a position on.
 type PartitionUpdate struct {
 	At    Position
-	Topic *image.Topic // only its name and ID are read
+	Topic *image.Topic // its partitions are not read
 	ID    int32
 	ISR   []int32
 
@@ -41,7 +42,8 @@ type PartitionUpdate struct {
 // A removal is a partition whose ISR a serving broker has left. Kafka writes the removals before the record
 // that fences the broker, so only the following records show which rule applies.
 type removal struct {
-	partition      partition
+	topic          topicRef
+	partition      partition // lacks the account before [Tracker.findAccounts]
 	at             Position
 	broker, leader int32 // leader is the previous one, or NoNode if that is unknown
 	next           Availability
@@ -146,18 +148,20 @@ func (t *Tracker) EndAll(outcome Outcome) {
 // SkipRecords states that the records after the latest one are unreadable, and can include elections.
 func (t *Tracker) SkipRecords() { t.active = image.Provenance{} }
 
-// Report returns the outages that have ended. Call it after [Tracker.EndAll].
-func (t *Tracker) Report() *Report {
+// Report returns the outages that have ended, and the totals of up to topicLimit topics, which must be positive.
+// Call it after [Tracker.EndAll].
+func (t *Tracker) Report(topicLimit int) *Report {
 	t.ledger.incidents.trim()
 	r := &Report{
 		UpTo:          t.ledger.upTo,
 		Recorded:      t.ledger.recorded,
-		Topics:        t.ledger.accounts.totals(),
 		IncidentCount: t.ledger.incidents.total,
 		Leaderless:    t.leaderless,
 		outages:       map[Kind][]*Outage{},
 		incidents:     t.ledger.incidents.kept,
+		accounts:      &t.ledger.accounts,
 	}
+	r.Topics, r.TopicCount = r.accounts.totals(topicLimit)
 	for kind, list := range t.rows.complete {
 		list.trim()
 		r.outages[kind] = list.kept
@@ -312,7 +316,8 @@ func (t *Tracker) FailDirectory(broker int32, at Position) {
 // still a replica. leader is the previous leader, or NoNode if that is unknown. Stalls must be listed.
 func (t *Tracker) LeaveISR(u *PartitionUpdate, broker, leader int32) {
 	t.removals = append(t.removals, removal{
-		partition: partition{topic: t.ledger.accounts.of(u.Topic.Name), id: u.ID},
+		topic:     refTo(u.Topic),
+		partition: partition{id: u.ID},
 		at:        u.At,
 		broker:    broker,
 		leader:    leader,
@@ -320,9 +325,18 @@ func (t *Tracker) LeaveISR(u *PartitionUpdate, broker, leader int32) {
 	})
 }
 
+// findAccounts completes the partitions of removals. Their accounts are rarely in the CPU cache, and the
+// processor overlaps the waits for memory only in a short loop.
+func (t *Tracker) findAccounts(removals []removal) {
+	for i := range removals {
+		removals[i].partition.topic = t.ledger.accounts.of(removals[i].topic)
+	}
+}
+
 // attributeRemovals turns the removals that belong to a broker's record into stalls with a common start.
 func (t *Tracker) attributeRemovals(broker int32, at Position, cause Cause, start int64) {
 	undecided := t.removals[t.firstOpen:]
+	t.findAccounts(undecided)
 	kept := undecided[:0]
 	ledger := t.updatedLedger()
 	for _, r := range undecided {
@@ -351,6 +365,7 @@ func (t *Tracker) decideRemovals(end int) {
 	if end == t.firstOpen {
 		return
 	}
+	t.findAccounts(t.removals[t.firstOpen:end])
 	ledger := t.updatedLedger()
 	for i := t.firstOpen; i < end; i++ {
 		r := &t.removals[i]
@@ -396,7 +411,7 @@ func (t *Tracker) KeepInISR(u *PartitionUpdate, broker int32) {
 	}
 
 	if open := t.partitions.waveOf(u.Topic.ID, u.ID); open != nil {
-		p := partition{topic: t.ledger.accounts.of(u.Topic.Name), id: u.ID}
+		p := partition{topic: t.ledger.accounts.of(refTo(u.Topic)), id: u.ID}
 		key := stallKey{broker: broker, next: open.state}
 		t.addStall(t.updatedLedger(), &stall{stallKey: key, cause: Fencing, partition: p, start: start, end: u.At})
 		return
@@ -420,10 +435,8 @@ func (t *Tracker) Unfence(broker int32) (wasAwaited bool) {
 	return true
 }
 
-// HasOpenPartitions reports whether any partition of a topic has an outage.
-func (t *Tracker) HasOpenPartitions(topic metadata.UUID) bool {
-	return t.partitions.topics[topic] != nil
-}
+// OpenTopics yields the IDs of the topics in which a partition has an outage, in unspecified order.
+func (t *Tracker) OpenTopics() iter.Seq[metadata.UUID] { return maps.Keys(t.partitions.topics) }
 
 // AvailabilityOf returns what the state has recorded about a selected partition. It is never Undecided.
 func (t *Tracker) AvailabilityOf(topic metadata.UUID, id int32) Availability {
@@ -468,7 +481,7 @@ func (t *Tracker) beginPartition(u *PartitionUpdate, next onset, start int64) {
 	}
 	open := openPartition{start: Position{Offset: u.At.Offset, Time: start}}
 	open.wave = t.rows.waveOf(next, open.start, departure)
-	account := t.partitions.add(u.Topic.ID, t.ledger.accounts.of(u.Topic.Name), u.ID, open)
+	account := t.partitions.add(u.Topic.ID, t.ledger.accounts.of(refTo(u.Topic)), u.ID, open)
 	if !t.rows.lists(next.state.Kind()) {
 		return
 	}

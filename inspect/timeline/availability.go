@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/kraftctl/kraftctl/inspect/early"
 	"github.com/kraftctl/kraftctl/inspect/outage"
@@ -46,14 +47,15 @@ func (o *observer) examineState(since outage.Position) {
 			down = append(down, id)
 		}
 	}
-	o.examineDirectories(since, outage.CauseNotShown)
+	unsettled := sync.OnceValue(state.Topics.UnsettledTopics)
+	o.examineDirectories(unsettled, since, outage.CauseNotShown)
 
 	if !o.judgesAvailability {
 		return
 	}
 	o.uncapped = state.UncappedBrokers()
 	o.outages.EndMissingTopics(state, since)
-	for _, topic := range o.suspectTopics() {
+	for _, topic := range o.suspectTopics(unsettled()) {
 		for p := range topic.Partitions() {
 			update := o.examine(topic, &p, since)
 			update.BeganEarlier = true
@@ -79,12 +81,14 @@ func (o *observer) examineState(since outage.Position) {
 }
 
 // suspectTopics returns the topics that have an outage or may need one, sorted by name.
-func (o *observer) suspectTopics() []*image.Topic {
-	var topics []*image.Topic
-	for id := range o.state().Topics.IDs() {
-		// For an uncapped broker, even a complete ISR can be too small.
-		topic := o.state().Topics.ByID(id)
-		if len(o.uncapped) > 0 || topic.HasUnsettled() || o.outages.HasOpenPartitions(id) {
+func (o *observer) suspectTopics(unsettled []*image.Topic) []*image.Topic {
+	others := o.outages.OpenTopics()
+	if len(o.uncapped) > 0 {
+		others = o.state().Topics.IDs() // for an uncapped broker, even a complete ISR can be too small
+	}
+	topics := unsettled
+	for id := range others {
+		if topic := o.state().Topics.ByID(id); topic != nil && !topic.HasUnsettled() {
 			topics = append(topics, topic)
 		}
 	}
@@ -350,14 +354,14 @@ func (o *observer) followMinISR(prior *priorState) {
 	switch r := o.step.Record.Record.(type) {
 	case *metadata.ConfigRecord:
 		if r.Name == minISRKey && r.ResourceType == image.BrokerConfig {
-			topics = o.suspectTopics()
+			topics = o.suspectTopics(o.state().Topics.UnsettledTopics())
 		} else if topic := o.state().Topics.ByName(r.ResourceName); r.Name == minISRKey && topic != nil {
 			topics = append(topics, topic)
 		}
 	case *metadata.RegisterBrokerRecord, *metadata.UnregisterBrokerRecord, *metadata.FeatureLevelRecord:
 		if uncapped := o.state().UncappedBrokers(); !slices.Equal(uncapped, o.uncapped) {
 			o.uncapped = uncapped
-			topics = o.suspectTopics()
+			topics = o.suspectTopics(o.state().Topics.UnsettledTopics())
 		}
 	}
 

@@ -62,12 +62,13 @@ func (o *observer) examineBroker(b *brokerState, at outage.Position, cause outag
 	}
 }
 
-// examineDirectories passes the failed log directories to the tracker.
-func (o *observer) examineDirectories(at outage.Position, cause outage.Cause) {
+// examineDirectories passes the failed log directories to the tracker. unsettled scans all partitions,
+// so it is called only if necessary.
+func (o *observer) examineDirectories(unsettled func() []*image.Topic, at outage.Position, cause outage.Cause) {
 	if !o.outages.Lists(outage.DirectoryFailed) {
 		return
 	}
-	failed := outage.FindFailedDirectories(o.state())
+	failed := outage.FindFailedDirectories(o.state(), unsettled())
 	maps.DeleteFunc(failed, func(dir outage.Directory, _ int) bool { return !o.opts.selectsBroker(dir.Broker) })
 	o.outages.SetDirectories(failed, o.state(), at, cause)
 }
@@ -141,7 +142,7 @@ func (o *observer) followBroker(before *brokerState) {
 	if r, isChange := record.(*metadata.BrokerRegistrationChangeRecord); isChange && len(r.LogDirs) > 0 {
 		o.outages.FailDirectory(after.ID, at)
 	}
-	o.examineDirectories(at, outage.DirectoryFailure)
+	o.examineDirectories(o.state().Topics.UnsettledTopics, at, outage.DirectoryFailure)
 }
 
 // followDeparture notes that the current record has ended the unfenced registration old, and returns the cause.

@@ -56,7 +56,7 @@ var partitionOutageKinds = []outage.Kind{outage.PartitionStalled, outage.Partiti
 
 // summarize describes a report. If isShort is true, the tables have only the longest topics and incidents.
 func summarize(report *outage.Report, s scope, isShort bool) *Summary {
-	topicLimit := len(report.Topics)
+	topicLimit := report.TopicCount
 	incidentLimit := outage.MaxListed
 	if isShort {
 		topicLimit = maxSummaryTopics
@@ -65,7 +65,7 @@ func summarize(report *outage.Report, s scope, isShort bool) *Summary {
 
 	summary := &Summary{
 		Headline:  describeImpact(report, s),
-		Topics:    summarizeTopics(report.Topics, topicLimit),
+		Topics:    summarizeTopics(report, topicLimit),
 		Incidents: summarizeIncidents(report, incidentLimit),
 		Quorum:    describeGaps(report),
 	}
@@ -179,7 +179,8 @@ func describeGaps(report *outage.Report) string {
 }
 
 // summarizeTopics lists up to limit of the totals.
-func summarizeTopics(totals []outage.TopicTotal, limit int) SummaryTable {
+func summarizeTopics(report *outage.Report, limit int) SummaryTable {
+	totals := report.Topics
 	table := SummaryTable{Headings: []string{"TOPIC", "PARTITIONS", "UP TO", "RECORDED"}}
 	for _, total := range totals[:min(len(totals), limit)] {
 		table.Rows = append(table.Rows, []string{
@@ -187,7 +188,7 @@ func summarizeTopics(totals []outage.TopicTotal, limit int) SummaryTable {
 			formatDuration(total.Recorded),
 		})
 	}
-	if omitted := len(totals) - len(table.Rows); omitted > 0 {
+	if omitted := report.TopicCount - len(table.Rows); omitted > 0 {
 		table.Omission = fmt.Sprintf("and %s, each for up to %s",
 			text.Count(omitted, "more topic"), formatDuration(totals[limit].UpTo))
 	}
@@ -201,7 +202,7 @@ func summarizeIncidents(report *outage.Report, limit int) SummaryTable {
 		table.Rows = append(table.Rows, []string{
 			formatStart(incident.Start(), incident.IsClipped),
 			formatBound(incident.UpTo(), incident.Outcome == outage.NotEnded),
-			describeTopics(incident.Topics(), len(report.Topics)),
+			describeTopics(incident, report.TopicCount),
 			describeIncident(incident),
 		})
 	}
@@ -231,21 +232,19 @@ func formatStart(millis int64, isClipped bool) string {
 	return start.Format(time.RFC3339)
 }
 
-// describeTopics names topics, or counts them if the names are too long. affected is the number of
-// topics in all incidents.
-func describeTopics(names []string, affected int) string {
-	if len(names) == 1 {
-		return names[0]
-	}
-	if len(names) < maxNamesWidth {
-		if list := strings.Join(names, ", "); len(list) <= maxNamesWidth {
+// describeTopics names the topics of an incident, or counts them if the names are too long. affected is
+// the number of topics in all incidents.
+func describeTopics(incident *outage.Incident, affected int) string {
+	count := incident.TopicCount()
+	if count < maxNamesWidth {
+		if list := strings.Join(incident.Topics(), ", "); count == 1 || len(list) <= maxNamesWidth {
 			return list
 		}
 	}
-	if len(names) == affected {
+	if count == affected {
 		return fmt.Sprint("all ", affected)
 	}
-	return fmt.Sprint(len(names), " of ", affected)
+	return fmt.Sprint(count, " of ", affected)
 }
 
 // describeIncident lists what the log shows during an incident. It names no cause, because the log has the

@@ -98,7 +98,12 @@ func (b *Builder) drop(r *metalog.Record, isObserved bool) {
 // in an existing topic.
 func (b *Builder) consumeNewPartition(topicID metadata.UUID, number int32, value []byte, isObserved bool) bool {
 	b.applyPendingChanges()
-	topic := b.img.Topics.ByID(topicID)
+
+	// The partitions of a new topic follow its own record.
+	topic := b.img.Topics.latest
+	if topic == nil || topic.ID != topicID {
+		topic = b.img.Topics.ByID(topicID)
+	}
 	if topic == nil || topic.find(number) != nil {
 		return false
 	}

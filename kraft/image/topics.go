@@ -16,6 +16,8 @@ type Topics struct {
 	byID   map[metadata.UUID]*Topic
 	byName map[string]*Topic
 	lists  *listPool // the replica and directory lists of all partitions
+	added  int       // the number of topics so far, including the removed ones
+	latest *Topic    // the topic that was added last, or nil
 
 	// free holds the partition slices of removed topics for reuse. If topics are created
 	// and deleted often, that memory is still in the CPU cache.
@@ -45,6 +47,7 @@ func (t *Topics) clone() Topics {
 			dense:  slices.Clone(topic.dense),
 			sparse: cloneEach(topic.sparse, func(p *partition) *partition { return new(*p) }),
 			lists:  pool,
+			serial: topic.serial,
 		}
 	})
 
@@ -52,6 +55,7 @@ func (t *Topics) clone() Topics {
 		byID:   byID,
 		byName: cloneEach(t.byName, func(topic *Topic) *Topic { return byID[topic.ID] }),
 		lists:  pool,
+		added:  t.added,
 		sorted: new(atomic.Pointer[[]*Topic]),
 	}
 }
@@ -115,7 +119,9 @@ func (t *Topics) Partitions() int {
 func (t *Topics) add(id metadata.UUID, name string) {
 	t.sorted.Store(nil)
 
-	topic := &Topic{ID: id, Name: name, lists: t.lists}
+	topic := &Topic{ID: id, Name: name, lists: t.lists, serial: t.added}
+	t.added++
+	t.latest = topic
 	if len(t.free) > 0 {
 		last := len(t.free) - 1
 		topic.dense = t.free[last]
@@ -144,6 +150,7 @@ func (t *Topics) remove(topic *Topic) {
 		topic.dense = nil
 	}
 	t.sorted.Store(nil)
+	t.latest = nil
 	delete(t.byID, topic.ID)
 	if t.byName[topic.Name] == topic {
 		delete(t.byName, topic.Name)
@@ -152,15 +159,22 @@ func (t *Topics) remove(topic *Topic) {
 
 // Topic is a topic with its partitions.
 type Topic struct {
-	ID metadata.UUID
+	// The order matters: [Builder.applyPendingChanges] reads the first and the last field in
+	// advance, which brings all fields into the CPU cache.
 
 	// dense holds the consecutive partitions from 0, and sparse holds all others.
 	dense  []partition
 	sparse map[int32]*partition
 
-	Name  string
-	lists *listPool // shared by all topics of the image
+	ID     metadata.UUID
+	Name   string
+	serial int
+	lists  *listPool // shared by all topics of the image
 }
+
+// Serial returns the number of topics that were added to the image before t. It lets a caller keep its
+// own data about topics in a slice, which is faster than a map. It differs between two replays of a log.
+func (t *Topic) Serial() int { return t.serial }
 
 // Len returns the number of partitions.
 func (t *Topic) Len() int { return len(t.dense) + len(t.sparse) }

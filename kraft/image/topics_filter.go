@@ -14,6 +14,17 @@ func (t *Topics) Unsettled() iter.Seq2[*Topic, Partition] {
 	return t.filter(t.lists.isUnsettled)
 }
 
+// UnsettledTopics returns the topics of the partitions in [Topics.Unsettled], in unspecified order.
+func (t *Topics) UnsettledTopics() []*Topic {
+	var topics []*Topic
+	for _, topic := range t.byID {
+		if topic.HasUnsettled() {
+			topics = append(topics, topic)
+		}
+	}
+	return topics
+}
+
 // HasUnsettled reports whether [Topics.Unsettled] includes a partition of t. Unlike that method,
 // it does not sort the topics.
 func (t *Topic) HasUnsettled() bool {
