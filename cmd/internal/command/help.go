@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/kraftctl/kraftctl/cmd/internal/command/cli"
 	"github.com/kraftctl/kraftctl/cmd/internal/output"
@@ -22,6 +23,41 @@ import (
 //
 //go:embed usage.tmpl
 var usageTemplate string
+
+func init() {
+	cobra.AddTemplateFunc("flagUsages", FlagUsages)
+	cobra.AddTemplateFunc("nameWidth", nameWidth)
+}
+
+// nameWidth returns the length of the longest name in the list of the subcommands of cmd. Unlike
+// cobra's NamePadding, it leaves no room for the commands that the list omits.
+func nameWidth(cmd *cobra.Command) int {
+	width := len("help")
+	for _, sub := range cmd.Commands() {
+		if sub.IsAvailableCommand() && sub.Annotations["rare"] == "" {
+			width = max(width, len(sub.Name()))
+		}
+	}
+	return width
+}
+
+// FlagUsages returns the help for flags, which belong to cmd. The flags that the usage line of cmd
+// names come first, because most calls need them. The other flags keep their order.
+func FlagUsages(cmd *cobra.Command, flags *pflag.FlagSet) string {
+	ordered := pflag.NewFlagSet(cmd.Name(), pflag.ContinueOnError)
+	ordered.SortFlags = false
+	for word := range strings.FieldsSeq(cmd.Use) {
+		flags.VisitAll(func(flag *pflag.Flag) {
+			isNamed := word == "--"+flag.Name || flag.Shorthand != "" && word == "-"+flag.Shorthand
+			if isNamed && ordered.Lookup(flag.Name) == nil {
+				ordered.AddFlag(flag)
+			}
+		})
+	}
+
+	ordered.AddFlagSet(flags) // skips the flags that were added above
+	return ordered.FlagUsages()
+}
 
 // configureHelp sets up two levels of help. --help prints a summary that fits on a screen,
 // and "kraftctl help COMMAND" prints the full description.
@@ -84,7 +120,7 @@ func briefHelp(cmd *cobra.Command) string {
 	case cmd.HasAvailableSubCommands():
 		fmt.Fprintf(out, "\nRun '%s COMMAND --help' for more information about a command.\n", cmd.CommandPath())
 		if !cmd.HasParent() {
-			fmt.Fprintln(out, "Run 'kraftctl help triage' during an incident, or 'kraftctl help topics' for guides.")
+			fmt.Fprintln(out, "Run 'kraftctl help triage' in an incident, or 'kraftctl help topics' for guides.")
 		}
 	case cmd.Long != "":
 		program := cmd.Root().Name()

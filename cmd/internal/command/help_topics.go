@@ -29,9 +29,16 @@ KRaft mode. It is a single binary that does not need a JVM.
 Run 'kraftctl COMMAND --help' for a command's flags and examples, or 'kraftctl help COMMAND' for its
 full description.`
 
+// rootExamples has one example for each of the four main jobs.
+const rootExamples = `  kraftctl random-uuid                        # generate a cluster ID
+  kraftctl format -c server.properties -t ID  # format a new node
+  kraftctl validate configs/                  # find mistakes in configurations
+  kraftctl inspect timeline /var/lib/kafka    # show what happened in a cluster`
+
 const exitCodesHelp = `kraftctl commands use these exit codes:
 
   0  Success. A command that checks something has done so, and has found no harm.
+     'kraftctl ready' also exits with code 0 if a broker's state is "unknown".
   1  The command ran and found problems, or the node or cluster is not ready yet.
   2  The arguments or the files that they name are invalid, or the evidence for an answer is missing.
   3  The request conflicts with the current state, such as the data on disk. Nothing was changed.

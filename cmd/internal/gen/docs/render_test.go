@@ -126,7 +126,7 @@ func formatOwnFlags(cmd *cobra.Command) string {
 		}
 	})
 	flags.AddFlagSet(cmd.InheritedFlags())
-	return flags.FlagUsages()
+	return command.FlagUsages(cmd, flags)
 }
 
 // rulePage is a page with its rules, which are sorted by name.
