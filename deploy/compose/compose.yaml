@@ -11,7 +11,7 @@ services:
     volumes:
       - kraftctl:/opt/kraftctl
 
-  # Formats an empty volume, and blocks a start that would destroy data.
+  # Formats an empty volume, and blocks the start if it detects that data would be lost.
   ensure:
     image: ${KRAFTCTL_IMAGE:?set it in .env}
     command:

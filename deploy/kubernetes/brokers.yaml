@@ -115,7 +115,7 @@ spec:
           volumeMounts:
             - name: kraftctl
               mountPath: /opt/kraftctl
-        # Formats an empty volume, and blocks a start that would destroy data.
+        # Formats an empty volume, and blocks the start if it detects that data would be lost.
         - name: ensure
           image: ghcr.io/kraftctl/kraftctl:0.0.0
           args:

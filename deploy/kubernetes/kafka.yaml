@@ -152,7 +152,7 @@ spec:
           volumeMounts:
             - name: config
               mountPath: /etc/kafka-config
-        # Formats an empty volume, and blocks a start that would destroy data.
+        # Formats an empty volume, and blocks the start if it detects that data would be lost.
         - name: ensure
           image: ghcr.io/kraftctl/kraftctl:0.0.0
           args:
