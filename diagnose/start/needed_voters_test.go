@@ -123,7 +123,7 @@ var (
 	stopCommand     = regexp.MustCompile(`\b(kill|fuser -k|rollout restart|delete pods?|systemctl (stop|restart))\b`)
 
 	// otherStop matches the stops that leave every voter running: of clients, and of a node's second machine.
-	otherStop = regexp.MustCompile(`(?i)stop (?:their producers|Kafka on this machine, and disable)|` +
+	otherStop = regexp.MustCompile(`(?i)stop (?:their producers|the application|Kafka on this machine, and disable)|` +
 		`other machine, stop Kafka`)
 )
 

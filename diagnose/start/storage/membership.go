@@ -133,15 +133,21 @@ func otherClusterFinding(p *check.Pass, n *check.Node) (finding.Finding, bool) {
 	return advice.ExplainZooKeeperDisk(p, n, f.WithEvidence(evidence...)), true
 }
 
-// newNodesLike returns the nodes that can be formatted again with the ID that n needs, if n is one of them.
+// newNodesLike returns the new nodes that need the same ID as n, if n is one of them.
 func newNodesLike(p *check.Pass, n foreignNode) []*check.Node {
-	if n.isReported || !canFormatAgain(n.Node) {
+	if n.isReported || !looksNew(n.Node) {
 		return nil
 	}
 	return sliceutil.Filter(p.AllNodes, func(other *check.Node) bool {
 		foreign, isForeign := asForeignNode(p, other)
-		return isForeign && !foreign.isReported && foreign.expected == n.expected && canFormatAgain(other)
+		return isForeign && !foreign.isReported && foreign.expected == n.expected && looksNew(other)
 	})
+}
+
+// looksNew reports whether a node's directories show no earlier run. Only [isUnusedNode] proves that.
+func looksNew(n *check.Node) bool {
+	isUsed := func(dir *facts.Directory) bool { return dir.UsedByBroker }
+	return n.Facts.HasNoMetadataRecords() && !slices.ContainsFunc(n.Facts.Directories, isUsed)
 }
 
 // canFormatAgain reports whether a node has no data, and the configuration file that the commands need.
