@@ -246,7 +246,9 @@ func Lines(steps string) Fix { return Advice(strings.Split(steps, "\n")...) }
 
 // union returns the sorted names that are in a or b.
 func union(a, b []string) []string {
-	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+	all := slices.Concat(a, b)
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
 // withText returns f with the Text that its other fields imply.

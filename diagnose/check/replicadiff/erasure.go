@@ -1,6 +1,7 @@
 package replicadiff
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/kraftctl/kraftctl/internal/finding"
@@ -40,20 +41,28 @@ func (c Cluster) PeersAtRisk(broker int32, isLost LossFilter) []int32 {
 
 // selectLost returns the replicated partitions that a broker has lost, but could be elected to lead.
 func (c Cluster) selectLost(broker int32, isLost LossFilter) []kafkatool.Partition {
-	// A partition with a single replica has no other log that could be truncated.
-	isReplicatedOnBroker := func(partition *image.Partition) bool {
-		return len(partition.Replicas) > 1 && slices.Contains(partition.Replicas, broker)
-	}
+	var partition image.Partition // escapes to the heap through isLost, so it is allocated only once
+	var topic *image.Topic
 
 	var lost []kafkatool.Partition
-	for topic, partition := range c.Metadata.Topics.WithPlacement(isReplicatedOnBroker) {
-		name := metadata.PartitionName(topic.Name, partition.ID)
-		if partition.IsCandidate(broker) && isLost(&partition, name) && !c.isDiskless(topic.Name) {
+	for topic, partition = range partitionsOn(c.Metadata, broker) {
+		if len(partition.Replicas) <= 1 {
+			continue // it has no other log that could be truncated
+		}
+		if !partition.IsCandidate(broker) || c.isDiskless(topic.Name) {
+			continue
+		}
+		if isLost(&partition, metadata.PartitionName(topic.Name, partition.ID)) {
 			lost = append(lost,
 				kafkatool.Partition{Topic: topic.Name, Partition: partition.ID, Replicas: partition.Replicas})
 		}
 	}
 	return lost
+}
+
+// partitionsOn yields the partitions that have a replica on a broker.
+func partitionsOn(state *image.Image, broker int32) iter.Seq2[*image.Topic, image.Partition] {
+	return state.Topics.WithReplicaOn(func(id int32) bool { return id == broker })
 }
 
 // LostBrokerAdvice describes what to do before the replicas of

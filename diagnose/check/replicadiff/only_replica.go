@@ -21,13 +21,16 @@ func (c Cluster) onlyReplicaAdvice(broker int32) finding.Fix {
 
 	// A replica that a reassignment is still adding has no leader to copy the records from.
 	hasOnlyReplica := func(partition *image.Partition) bool {
+		if !partition.Offline() {
+			return false
+		}
 		isBeingAdded := func(id int32) bool { return slices.Contains(partition.Adding, id) }
 		original := sliceutil.Reject(partition.Replicas, isBeingAdded)
 		hasOtherCandidate := slices.ContainsFunc(partition.Candidates(), isBeingAdded)
 		return slices.Equal(original, []int32{broker}) && !hasOtherCandidate
 	}
 	isDiskless := func(partition kafkatool.Partition) bool { return c.isDiskless(partition.Topic) }
-	partitions := sliceutil.Reject(selectPartitions(c.Metadata.Topics.Offline(), hasOnlyReplica), isDiskless)
+	partitions := sliceutil.Reject(selectPartitions(partitionsOn(c.Metadata, broker), hasOnlyReplica), isDiskless)
 	if len(partitions) == 0 {
 		return finding.Fix{}
 	}
