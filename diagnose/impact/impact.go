@@ -157,24 +157,6 @@ func (c *Cluster) MayHaveNode(id int32) bool {
 	return isRegistered || len(voters) == 0 || slices.Contains(voters, id) || c.State.Topics.HasReplicaOn(id)
 }
 
-// AffectedPartitions returns the partitions that are degraded or offline in the current
-// state, worst first.
-func (c *Cluster) AffectedPartitions() []Partition {
-	// A scenario lists the partitions that are worse off than a baseline. With the baseline
-	// None and no node stopped, those are all partitions that are affected now.
-	now := c.newScenario()
-	candidates := c.State.Topics.Unsettled()
-	if len(c.State.UncappedBrokers()) > 0 {
-		candidates = c.State.Topics.All()
-	}
-	for topic, p := range candidates {
-		if p.Offline() || now.configs.IsShortOfReplicas(topic.Name, &p) {
-			now.add(topic.Name, &p, None)
-		}
-	}
-	return now.report().Partitions
-}
-
 // quorum predicts the quorum without the nodes in down, or returns nil if the voters are
 // unknown.
 func (c *Cluster) quorum(down []int32) *Quorum {

@@ -200,9 +200,9 @@ func TestConfigureKeepsEarlierValues(t *testing.T) {
 		cluster.Configure(config.Check([]byte(properties), config.Options{Release: release.Newest()}).Node)
 	}
 
-	got := cluster.AffectedPartitions()
+	got := cluster.CurrentDamage().Partitions
 	if len(got) != 1 {
-		t.Fatalf("AffectedPartitions() = %+v, want 1 partition", got)
+		t.Fatalf("CurrentDamage().Partitions = %+v, want 1 partition", got)
 	}
 	if got[0].Effect != impact.RefusesWrites {
 		t.Errorf("Effect = %v, want %v", got[0].Effect, impact.RefusesWrites)

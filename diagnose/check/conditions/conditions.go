@@ -266,12 +266,9 @@ func examinePartitions(p *check.Pass) {
 	for _, partition := range metadata.Topics.Unsettled() {
 		counts.Add(&partition)
 	}
-	refusing := sliceutil.Filter(infer.PartitionsAtRisk(p), func(partition impact.Partition) bool {
-		return partition.Effect == impact.RefusesWrites
-	})
 	refute(verdict.Outage, counts.Offline, "offline")
 	refute(verdict.Outage, countWithDownLeader(metadata, infer.NodeStates(p)), "led by a broker that is down")
-	refute(verdict.RejectsWrites, len(refusing), "below "+facts.MinISR)
+	refute(verdict.RejectsWrites, infer.PartitionsAtRisk(p).Count(impact.RefusesWrites), "below "+facts.MinISR)
 	refute(verdict.Degradation, counts.UnderReplicated, "under-replicated")
 
 	requireMinISR(p, metadata, &c)

@@ -2,6 +2,7 @@ package replicadiff_test
 
 import (
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -110,24 +111,19 @@ func TestFailedDisk(t *testing.T) {
 		}
 	})
 
-	t.Run("only the partition on the failed disk is offline", func(t *testing.T) {
+	t.Run("only the partition on the failed disk waits for its replica", func(t *testing.T) {
 		cluster := &impact.Cluster{State: state}
-		got := cluster.AffectedPartitions()
-		if len(got) != 2 {
-			t.Fatalf("AffectedPartitions() = %+v, want 2 partitions", got)
+		damage := cluster.CurrentDamage()
+		if len(damage.Partitions) != 2 {
+			t.Fatalf("the affected partitions are %+v, want 2", damage.Partitions)
 		}
 
-		// AffectedPartitions lists the worst effect first.
-		worst := got[0]
-		other := got[1]
-		if worst.Partition != 0 {
-			t.Errorf("the worst partition is %d, want 0", worst.Partition)
-		}
-		if worst.Effect != impact.Offline {
-			t.Errorf("partition %d has the effect %v, want %v", worst.Partition, worst.Effect, impact.Offline)
-		}
-		if other.Effect == impact.Offline {
-			t.Errorf("partition %d is offline, want it to have a leader", other.Partition)
+		// The controller can elect a leader for the partition on the healthy disk.
+		want := map[int32][]int32{0: {11}, 1: nil}
+		for _, affected := range damage.Partitions {
+			if got := damage.Details(affected).WaitsFor; !slices.Equal(got, want[affected.Partition]) {
+				t.Errorf("partition %d waits for brokers %v, want %v", affected.Partition, got, want[affected.Partition])
+			}
 		}
 	})
 }

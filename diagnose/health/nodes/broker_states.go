@@ -51,7 +51,7 @@ func reportBrokerStates(p *check.Pass, health *brokerHealth) {
 		case node.IsLocallyDown && !node.RunsWithoutServing:
 			// checkDownNodes or checkReadiness has the details.
 		case node.HasStopped():
-			health.markListed(health.affectedBy(node.ID)) // by checkDownNodes
+			health.affected.markBrokerListed(node.ID) // by checkDownNodes
 		case node.State == nodestate.Unreachable && hasAddressFinding(p, node):
 		case node.FailedHandshake != nil:
 			p.Report(failedHandshakeFinding(node))

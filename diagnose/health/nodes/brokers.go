@@ -2,7 +2,6 @@ package nodes
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/kraftctl/kraftctl/access/collect/facts"
 	"github.com/kraftctl/kraftctl/diagnose/check"
@@ -15,9 +14,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/risky"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
-	"github.com/kraftctl/kraftctl/kraft/coordinator"
 	"github.com/kraftctl/kraftctl/kraft/image"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 )
 
 // BrokersCheck reports the brokers that run but do not serve or lag, and the affected partitions.
@@ -42,13 +39,7 @@ type brokerHealth struct {
 	states      nodestate.Table
 	lacksLeader bool // the quorum was queried, and no leader responded
 
-	// affected are the partitions that are offline or at risk, the worst first.
-	affected []impact.Partition
-	// affectedByBroker indexes affected by the brokers of the replicas. It is nil until it is needed.
-	affectedByBroker map[int32][]*impact.Partition
-	// listed records the affected partitions that a finding has named, so that
-	// reportUnavailablePartitions does not repeat them.
-	listed map[metadata.TopicPartition]bool
+	affected *affectedPartitions
 }
 
 // examineBrokers finds the affected partitions. It returns nil if no metadata shows the state of the brokers.
@@ -72,53 +63,7 @@ func examineBrokers(p *check.Pass) *brokerHealth {
 		view:        p.Cluster.BrokerView,
 		states:      infer.NodeStates(p),
 		lacksLeader: p.Cluster.LeaderQuery() == nil && infer.HasLeaderlessQuery(p.Cluster),
-		affected:    infer.PartitionsAtRisk(p),
-		listed:      map[metadata.TopicPartition]bool{},
-	}
-}
-
-// affectedBy returns the affected partitions that have a replica on a broker.
-func (h *brokerHealth) affectedBy(id int32) []impact.Partition {
-	if h.affectedByBroker == nil {
-		h.affectedByBroker = indexByBroker(h.affected, h.metadata)
-	}
-
-	var partitions []impact.Partition
-	for _, partition := range h.affectedByBroker[id] {
-		partitions = append(partitions, *partition)
-	}
-	return partitions
-}
-
-// indexByBroker lists each partition under the brokers that have one of its replicas.
-func indexByBroker(partitions []impact.Partition, metadata *image.Image) map[int32][]*impact.Partition {
-	index := map[int32][]*impact.Partition{}
-	for i := range partitions {
-		affected := &partitions[i]
-
-		// The partitions were derived from metadata, so the lookup succeeds.
-		partition, _ := metadata.Topics.ByName(affected.Topic).Partition(affected.Partition)
-		for j, broker := range partition.Replicas {
-			isRepeated := slices.Contains(partition.Replicas[:j], broker)
-			if !isRepeated {
-				index[broker] = append(index[broker], affected)
-			}
-		}
-	}
-	return index
-}
-
-// withListedPartitions returns f with some affected partitions as its evidence and subject, and
-// adds them to h.listed.
-func (h *brokerHealth) withListedPartitions(f finding.Finding, partitions []impact.Partition) finding.Finding {
-	h.markListed(partitions)
-	f.AddTopics(topicsOf(partitions)...)
-	return f.WithEvidence(describeEffects(partitions)...).WithEvidence(describeLostCoordinators(partitions)...)
-}
-
-func (h *brokerHealth) markListed(partitions []impact.Partition) {
-	for _, partition := range partitions {
-		h.listed[partition.TopicPartition()] = true
+		affected:    newAffectedPartitions(infer.PartitionsAtRisk(p)),
 	}
 }
 
@@ -126,11 +71,11 @@ func (h *brokerHealth) markListed(partitions []impact.Partition) {
 // if clients are affected.
 func (h *brokerHealth) withEffectsOf(f finding.Finding, id int32) finding.Finding {
 	// The first partition has the worst effect.
-	affected := h.affectedBy(id)
+	affected := h.affected.listBroker(id)
 	if len(affected) > 0 && affected[0].Effect > impact.LastCopy {
 		f.Severity = finding.Error
 	}
-	return h.withListedPartitions(f, affected)
+	return withPartitions(f, affected)
 }
 
 // whyUnavailable returns the consequence of an unavailable broker, and the source of that claim.
@@ -140,11 +85,6 @@ func (h *brokerHealth) whyUnavailable() string {
 	}
 	return fmt.Sprintf("The broker's replicas are unavailable, according to the metadata at offset %d (%s).",
 		h.metadata.Provenance.Offset, text.FormatTime(h.metadata.Provenance.Timestamp))
-}
-
-// topicsOf returns the topic of each partition.
-func topicsOf(partitions []impact.Partition) []string {
-	return sliceutil.Map(partitions, func(partition impact.Partition) string { return partition.Topic })
 }
 
 // isDown reports whether a broker is unregistered or fenced, or is about to be fenced.
@@ -226,51 +166,6 @@ func adviceForLostBroker(id int32, health *brokerHealth) finding.Fix {
 	}
 	return health.advice.LostBrokerAdvice(id).
 		Or(finding.Advice("Reassign its partitions, then run 'kraftctl doctor' again."))
-}
-
-// effectDescriptions are sorted with the worst effect first.
-var effectDescriptions = []struct {
-	effect      impact.Effect
-	description string
-}{
-	{effect: impact.Offline, description: "without a leader"},
-	{effect: impact.LosesRecords, description: "at risk of losing records"},
-	{effect: impact.RefusesWrites, description: "below min.insync.replicas"},
-	{effect: impact.LastCopy, description: "with only 1 in-sync replica"},
-}
-
-// describeEffects returns one line for each effect that some of the partitions have.
-func describeEffects(partitions []impact.Partition) []string {
-	var lines []string
-	for _, row := range effectDescriptions {
-		var names []string
-		for _, partition := range partitions {
-			if partition.Effect == row.effect {
-				names = append(names, partition.TopicPartition().String())
-			}
-		}
-		if len(names) > 0 {
-			count := text.Count(len(names), "partition")
-			lines = append(lines, fmt.Sprintf("%s %s (%s)", count, row.description, text.JoinFirstTen(names)))
-		}
-	}
-	return lines
-}
-
-// describeLostCoordinators names the clients that fail because an internal topic is offline. They may use
-// only topics that are available.
-func describeLostCoordinators(partitions []impact.Partition) []string {
-	var lines []string
-	for _, row := range []struct{ topic, effect string }{
-		{coordinator.OffsetsTopic, "consumers cannot join their group or commit offsets"},
-		{coordinator.TransactionsTopic, "producers cannot use transactions"},
-	} {
-		isOffline := func(p impact.Partition) bool { return p.Topic == row.topic && p.Effect == impact.Offline }
-		if slices.ContainsFunc(partitions, isOffline) {
-			lines = append(lines, fmt.Sprintf("%s if their partition of %s has no leader", row.effect, row.topic))
-		}
-	}
-	return lines
 }
 
 // askControllerFix replaces advice that a broker's view of the metadata cannot justify.

@@ -292,8 +292,8 @@ func lostBrokerOption(id int32, brokers *brokerHealth) finding.Fix {
 // will elect that broker whatever its disk contains, and only the disk shows whether it has lost records.
 func unseenDiskWarning(p *check.Pass, id int32, brokers *brokerHealth) finding.Fix {
 	isGiven := slices.ContainsFunc(p.AllNodes, func(n *check.Node) bool { return n.NodeID == id })
-	isAwaited := slices.ContainsFunc(brokers.affectedBy(id), func(affected impact.Partition) bool {
-		partition, _ := brokers.metadata.Topics.ByName(affected.Topic).Partition(affected.Partition)
+	isAwaited := slices.ContainsFunc(brokers.affected.onBroker(id), func(affected impact.Affected) bool {
+		partition := affected.State()
 		return affected.Effect == impact.Offline && len(partition.Replicas) > 1 && partition.IsCandidate(id)
 	})
 	if isGiven || !isAwaited {

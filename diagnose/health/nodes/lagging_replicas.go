@@ -130,20 +130,22 @@ func laggingBrokerFinding(
 // withBlockedPartitions makes f an error if any partitions reject requests until one of brokers has caught
 // up. It marks those partitions as listed.
 func withBlockedPartitions(f finding.Finding, brokers []int32, health *brokerHealth) finding.Finding {
-	var blocked []impact.Partition
+	var blocked []impact.Affected
 	isIncluded := map[metadata.TopicPartition]bool{}
 	for _, id := range brokers {
-		for _, partition := range health.affectedBy(id) {
-			blocksWrites := partition.Effect == impact.RefusesWrites && !slices.Contains(partition.InSync, id)
-			blocksElection := partition.Effect == impact.Offline && slices.Contains(partition.WaitsFor, id)
+		for _, partition := range health.affected.onBroker(id) {
+			details := health.affected.Details(partition)
+			blocksWrites := partition.Effect == impact.RefusesWrites && !slices.Contains(details.InSync, id)
+			blocksElection := partition.Effect == impact.Offline && slices.Contains(details.WaitsFor, id)
 			if (blocksWrites || blocksElection) && !isIncluded[partition.TopicPartition()] {
 				isIncluded[partition.TopicPartition()] = true
+				health.affected.markListed(partition.TopicPartition())
 				blocked = append(blocked, partition)
 			}
 		}
 	}
 	if len(blocked) > 0 {
-		f = health.withListedPartitions(f, blocked)
+		f = withPartitions(f, blocked)
 		f.Severity = finding.Error
 		f.Why = clusterrules.BrokerDown.Why
 	}

@@ -68,7 +68,7 @@ func reportUnregisteredBrokers(p *check.Pass, health *brokerHealth) {
 		f.NodeID = &id
 		f = f.WithEvidence(fmt.Sprintf("broker %d is assigned replicas of %s (%s)",
 			id, text.Count(len(assigned[id]), "partition"), text.JoinFirstTen(assigned[id])))
-		p.Report(health.withListedPartitions(f, health.affectedBy(id)))
+		p.Report(withPartitions(f, health.affected.listBroker(id)))
 	}
 }
 
@@ -94,17 +94,16 @@ func unregisteredBrokerFinding(p *check.Pass, health *brokerHealth, id int32) fi
 func reportUnavailablePartitions(p *check.Pass, health *brokerHealth) {
 	reportPendingElections(p, health)
 
-	var offline, belowMinISR, tooSmall []impact.Partition
-	for _, partition := range health.affected {
-		if health.listed[partition.TopicPartition()] {
+	var offline, belowMinISR, tooSmall []impact.Affected
+	for _, partition := range health.affected.Partitions {
+		if health.affected.isListed(partition) {
 			continue
 		}
 		switch partition.Effect {
 		case impact.Offline:
 			offline = append(offline, partition)
 		case impact.RefusesWrites:
-			stored, _ := health.metadata.Topics.ByName(partition.Topic).Partition(partition.Partition)
-			if partition.MinISR > len(stored.Replicas) {
+			if health.affected.Details(partition).MinISR > len(partition.State().Replicas) {
 				tooSmall = append(tooSmall, partition)
 			} else {
 				belowMinISR = append(belowMinISR, partition)
@@ -151,16 +150,16 @@ func reportPendingElections(p *check.Pass, health *brokerHealth) {
 	f.Fix = health.advice.PreferredElectionFix(pending)
 	for _, partition := range pending {
 		f.AddTopics(partition.Topic)
-		health.listed[metadata.TopicPartition{Topic: partition.Topic, Partition: partition.Partition}] = true
+		health.affected.markListed(metadata.TopicPartition{Topic: partition.Topic, Partition: partition.Partition})
 	}
 	p.Report(f.WithEvidence("affected: " + text.JoinFirstTen(text.Strings(pending))))
 }
 
 // offlinePartitionsFinding reports partitions without a leader. It recommends an unclean
 // election only for those that starting a broker cannot bring back.
-func offlinePartitionsFinding(health *brokerHealth, offline []impact.Partition) finding.Finding {
+func offlinePartitionsFinding(health *brokerHealth, offline []impact.Affected) finding.Finding {
 	election := health.advice.UncleanElectionFix()
-	withCandidates, withoutCandidates, candidates := splitByCandidates(health.metadata, offline)
+	withCandidates, withoutCandidates, candidates := splitByCandidates(offline)
 
 	f := clusterrules.PartitionUnavailable.At(health.source, "no leader for %s", text.Count(len(offline), "partition"))
 	f.Why = "Clients cannot read from or write to a partition without a leader."
@@ -198,10 +197,10 @@ func offlinePartitionsFinding(health *brokerHealth, offline []impact.Partition) 
 
 // splitByCandidates returns the names of the partitions with and without a replica that Kafka
 // can elect cleanly, and the sorted IDs of the brokers that have those replicas.
-func splitByCandidates(metadata *image.Image, offline []impact.Partition) (with, without []string, candidates []int32) {
+func splitByCandidates(offline []impact.Affected) (with, without []string, candidates []int32) {
 	for _, listed := range offline {
 		name := listed.TopicPartition().String()
-		partition, _ := metadata.Topics.ByName(listed.Topic).Partition(listed.Partition)
+		partition := listed.State()
 		if brokers := partition.Candidates(); len(brokers) > 0 {
 			with = append(with, name)
 			candidates = append(candidates, brokers...)
@@ -211,11 +210,4 @@ func splitByCandidates(metadata *image.Image, offline []impact.Partition) (with,
 	}
 	slices.Sort(candidates)
 	return with, without, slices.Compact(candidates)
-}
-
-func listPartitions(partitions []impact.Partition) string {
-	names := sliceutil.Map(partitions, func(partition impact.Partition) string {
-		return partition.TopicPartition().String()
-	})
-	return "affected: " + text.JoinFirstTen(names)
 }
