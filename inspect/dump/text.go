@@ -149,10 +149,15 @@ func (r *recordView) appendText(dst []byte, o *Options) []byte {
 		dst = appendIntField(dst, "Error at ", r.batch.Offset(r.rec))
 		return appendRawField(dst, ", skipping. ", r.err.Error())
 	}
+	return r.appendPayload(dst, o.ShowSecrets)
+}
+
+// appendPayload appends a readable metadata record as kafka-dump-log prints its payload.
+func (r *recordView) appendPayload(dst []byte, showSecrets bool) []byte {
 	dst = appendRawField(dst, `{"type":"`, r.typeName())
 	dst = appendIntField(dst, `","version":`, int64(r.value.Version))
 	dst = append(dst, `,"data":`...)
-	dst = r.appendData(dst, o.ShowSecrets)
+	dst = r.appendData(dst, showSecrets)
 	return append(dst, '}')
 }
 

@@ -39,7 +39,7 @@ func (p *printer) printRecord(batch *record.Batch, rec *record.Record) {
 	}
 
 	if p.PrintData && !batch.Control() {
-		p.printKeyAndValue(batch.Offset(rec), rec.Key, rec.Value)
+		p.printKeyAndValue(batch.Offset(rec), rec)
 		if p.err != nil {
 			return
 		}
@@ -63,16 +63,16 @@ func (p *printer) printControlRecord(rec *record.Record) {
 }
 
 // printKeyAndValue prints the data of a record with the decoder for p.Topic, or as text.
-func (p *printer) printKeyAndValue(offset int64, key, value []byte) {
+func (p *printer) printKeyAndValue(offset int64, rec *record.Record) {
 	switch {
 	case p.Topic == MetadataTopic:
-		p.printMetadataRecord(offset, value)
+		p.printMetadataRecord(offset, rec)
 	case p.Topic == coordinator.RemoteLogTopic:
-		p.printRemoteRecord(offset, key, value)
+		p.printRemoteRecord(offset, rec.Key, rec.Value)
 	case p.coordinator != nil:
-		p.printCoordinatorRecord(offset, key, value)
+		p.printCoordinatorRecord(offset, rec.Key, rec.Value)
 	default:
-		p.printTextRecord(key, value)
+		p.printTextRecord(rec.Key, rec.Value)
 	}
 }
 
@@ -112,20 +112,12 @@ func (p *printer) printKeylessPayloadLabel() {
 }
 
 // printMetadataRecord prints a metadata record as JSON, or the reason why it is unreadable.
-func (p *printer) printMetadataRecord(offset int64, value []byte) {
+func (p *printer) printMetadataRecord(offset int64, rec *record.Record) {
 	p.printKeylessPayloadLabel()
 
-	// A record of an unknown type has its own message, whether or not err is set.
-	rec, version, err := p.metadata.Decode(value)
-	_, isUnknown := rec.(*metadata.Unknown)
-	switch {
-	case isUnknown:
-		p.text = fmt.Appendf(p.text, "Error at %d, skipping. "+
-			"org.apache.kafka.common.errors.UnsupportedVersionException: Unknown metadata id %d", offset, rec.APIKey())
-	case err != nil:
+	var err error
+	if p.text, err = p.payloads.Append(p.text, rec); err != nil {
 		p.text = fmt.Appendf(p.text, "Error at %d, skipping. %s", offset, describeDecodeError(err))
-	default:
-		p.text = metadata.AppendDump(p.text, rec, version)
 	}
 }
 
@@ -134,6 +126,11 @@ func (p *printer) printMetadataRecord(offset int64, value []byte) {
 // occurs in valid files, such as those of another topic or Kafka version.
 func describeDecodeError(err error) string {
 	const previewFrameVersion = 0 // written by Kafka 2.8
+
+	if unknown, ok := errors.AsType[*dump.UnknownTypeError](err); ok {
+		return fmt.Sprintf("org.apache.kafka.common.errors.UnsupportedVersionException: Unknown metadata id %d",
+			unknown.APIKey)
+	}
 
 	headerErr, isHeaderErr := errors.AsType[*metadata.HeaderError](err)
 	switch {

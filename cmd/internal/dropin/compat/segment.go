@@ -7,7 +7,6 @@ import (
 
 	"github.com/kraftctl/kraftctl/inspect/dump"
 	"github.com/kraftctl/kraftctl/kraft/coordinator"
-	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
 )
@@ -66,7 +65,7 @@ func (d *DumpLog) printsRecords() bool {
 type printer struct {
 	*DumpLog
 	file        *metalog.File
-	metadata    metadata.Decoder
+	payloads    *dump.PayloadPrinter
 	coordinator *coordinator.Decoder // nil unless Topic belongs to a coordinator
 	records     record.Iterator
 
@@ -77,7 +76,7 @@ type printer struct {
 
 // newPrinter returns a printer for file, with its own decoders.
 func (d *DumpLog) newPrinter(file *metalog.File) *printer {
-	p := &printer{DumpLog: d, file: file, metadata: metadata.Decoder{AnyVersion: true}}
+	p := &printer{DumpLog: d, file: file, payloads: dump.NewPayloadPrinter()}
 	p.records.Decompressor.Limit = file.DecompressionLimit()
 	if topic := coordinator.TopicOf(d.Topic); topic != nil {
 		p.coordinator = coordinator.NewDecoder(topic)
