@@ -15,6 +15,17 @@ type resourceRow struct {
 	names string
 }
 
+// has reports whether name is one of the row's names. It runs for every config of a cluster, so it
+// does not allocate.
+func (row resourceRow) has(name string) bool {
+	for known := range strings.FieldsSeq(row.names) {
+		if known == name {
+			return true
+		}
+	}
+	return false
+}
+
 // Names returns the names that exist in release r.
 func (c ResourceConfigs) Names(r Release) []string {
 	var names []string
@@ -28,14 +39,12 @@ func (c ResourceConfigs) Names(r Release) []string {
 
 // Knows reports whether name exists in release r.
 func (c ResourceConfigs) Knows(r Release, name string) bool {
-	return slices.Contains(c.Names(r), name)
+	return slices.ContainsFunc(c, func(row resourceRow) bool { return row.Contains(r) && row.has(name) })
 }
 
 // KnownToAnyRelease reports whether name exists in at least one release.
 func (c ResourceConfigs) KnownToAnyRelease(name string) bool {
-	return slices.ContainsFunc(c, func(row resourceRow) bool {
-		return slices.Contains(strings.Fields(row.names), name)
-	})
+	return slices.ContainsFunc(c, func(row resourceRow) bool { return row.has(name) })
 }
 
 // Removed returns the names that an older release has, but [Newest] does not.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/kraftctl/kraftctl/clusterid"
@@ -35,14 +36,26 @@ func ShellTree(file *metalog.File, onDamage func(*metalog.Damage)) (*tree.Node, 
 // loadImage returns the metadata state that results from applying the records in file.
 func loadImage(file *metalog.File, onDamage func(*metalog.Damage)) (*image.Image, error) {
 	builder := image.NewBuilder(image.Options{})
-	var index int64
-	for rec, err := range file.Records(0) {
-		// For a snapshot, Kafka's shell uses the index of a record as its offset.
-		if file.Name.Kind != metalog.Segment {
-			rec.Offset = index
-		}
-		index++
 
+	// For a snapshot, Kafka's shell uses the index of a record as its offset.
+	var index int64
+	var numbered metalog.Record
+	number := func(rec *metalog.Record) *metalog.Record {
+		numbered = *rec
+		if file.Name.Kind != metalog.Segment {
+			numbered.Offset = index
+		}
+		return &numbered
+	}
+	consume := func(rec *metalog.Record, value []byte) bool {
+		isConsumed := builder.Consume(number(rec), value)
+		if isConsumed {
+			index++
+		}
+		return isConsumed
+	}
+
+	for rec, err := range file.UnconsumedRecords(consume) {
 		damage, isDamage := errors.AsType[*metalog.Damage](err)
 		switch {
 		case isDamage:
@@ -50,8 +63,9 @@ func loadImage(file *metalog.File, onDamage func(*metalog.Damage)) (*image.Image
 		case err != nil:
 			return nil, err
 		case rec.Record != nil: // Control records, including the snapshot header, are ignored.
-			builder.Apply(rec)
+			builder.Apply(number(rec))
 		}
+		index++
 	}
 	return builder.Image(), nil
 }
@@ -146,8 +160,18 @@ func showsConfig(resourceType int8, key string) bool {
 	return resourceType == image.BrokerConfig || knownConfigs[resourceType].Knows(release.Newest(), key)
 }
 
-// configsTree returns /image/configs. It omits the resources that have no visible key.
+// configsTree returns /image/configs. It can be as large as the rest of the tree, so it is built only
+// when a command visits it.
 func configsTree(configs map[image.Resource]map[string]string) *tree.Node {
+	dir := sync.OnceValue(func() *tree.Node { return visibleConfigs(configs) })
+	return tree.Dir(
+		func() []string { return dir().Names() },
+		func(name string) *tree.Node { return dir().Child(name) },
+	)
+}
+
+// visibleConfigs returns a directory of the resources that have a visible key.
+func visibleConfigs(configs map[image.Resource]map[string]string) *tree.Node {
 	resources := tree.Nodes{}
 	for resource, settings := range configs {
 		visible := tree.Nodes{}
