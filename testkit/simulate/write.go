@@ -43,6 +43,8 @@ type Options struct {
 	// Tenants, if it has topics, defines the initial topics instead of Partitions. The number
 	// of brokers and the snapshots are then the same as with Partitions.
 	Tenants Tenants
+	// FailedRacks is the number of racks, of three, whose brokers all crash after the log has reached Size.
+	FailedRacks int
 }
 
 // Write generates the log directory of a controller in the directory out. If out ends in
@@ -64,8 +66,11 @@ func runCluster(out string, opts Options) (*cluster, error) {
 	}
 
 	c := newCluster(log, opts)
-	if err := c.runUntilSize(opts.Size); err != nil {
-		return nil, err
+	c.runUntilSize(opts.Size)
+	c.failRacks(opts.FailedRacks)
+	log.closeSegment()
+	if log.err != nil {
+		return nil, log.err
 	}
 	if log.singleSegment != "" {
 		return c, nil
@@ -73,9 +78,9 @@ func runCluster(out string, opts Options) (*cluster, error) {
 	return c, c.writeNodeFiles(out, "")
 }
 
-// runUntilSize applies random events until the log has at least size bytes, and then closes
-// the active segment.
-func (c *cluster) runUntilSize(size int64) error {
+// runUntilSize applies random events until the log has at least size bytes. Errors are
+// stored in c.log.
+func (c *cluster) runUntilSize(size int64) {
 	// The records of the initial topics are not in the log, so such a log needs a snapshot at
 	// its start. It gets a second snapshot in the middle.
 	var snapshotsDue []int64 // log sizes in bytes
@@ -90,8 +95,6 @@ func (c *cluster) runUntilSize(size int64) error {
 		}
 		c.step()
 	}
-	c.log.closeSegment()
-	return c.log.err
 }
 
 // newCluster returns a bootstrapped cluster that appends to log.

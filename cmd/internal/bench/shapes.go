@@ -221,6 +221,18 @@ var shapes = []shape{
 		},
 	},
 	{
+		// Operators run these commands during an outage, which is when they cost most.
+		name:        "outage",
+		description: "SIZE partitions, two of three racks down",
+		size:        1_000_000,
+		generate:    writeOutage,
+		jobs: []job{
+			{args: "status DIR", exitCode: 1},
+			{args: "doctor DIR", exitCode: 1},
+			{args: "inspect timeline DIR"},
+		},
+	},
+	{
 		name:        "topics",
 		description: "SIZE topics with configurations, and half as many ACLs",
 		size:        200_000,
@@ -507,4 +519,10 @@ min.insync.replicas=3
 // writePartitions writes a snapshot with the given number of partitions, followed by a 64 MiB log.
 func writePartitions(dir string, partitions int) error {
 	return simulate.Write(dir, simulate.Options{Size: 64 * mib, SegmentSize: gib, Seed: 1, Partitions: partitions})
+}
+
+// writeOutage writes a snapshot with the given number of partitions, followed by the crash of two racks.
+func writeOutage(dir string, partitions int) error {
+	return simulate.Write(dir,
+		simulate.Options{Size: 1, SegmentSize: gib, Seed: 1, Partitions: partitions, FailedRacks: 2})
 }
