@@ -10,13 +10,14 @@ import (
 
 // topicAccounts has the account of each topic that has had an outage.
 type topicAccounts struct {
-	all      []*topicAccount
-	isRanked bool
-	byName   map[string]*topicAccount
+	all    []*topicAccount
+	byName map[string]*topicAccount
 
 	// bySerial caches byName, whose lookups would take a sixth of the time for a busy log. The index is
 	// [image.Topic.Serial], which the topics of different states share.
 	bySerial []*topicAccount
+
+	ranks []int32 // caches [topicAccounts.ranksByName]
 }
 
 // A topicRef identifies the account of a topic, without keeping the topic's state in memory.
@@ -38,25 +39,27 @@ func (l *topicAccounts) of(topic topicRef) *topicAccount {
 
 	account := l.byName[topic.name]
 	if account == nil {
-		account = &topicAccount{name: topic.name, rank: int32(len(l.all))}
+		account = &topicAccount{name: topic.name, index: int32(len(l.all))}
 		l.all = append(l.all, account)
 		l.byName[topic.name] = account
-		l.isRanked = false
 	}
 	l.bySerial[topic.serial] = account
 	return account
 }
 
-// rank orders the ranks by name, so that sorting the partitions of outages can compare numbers.
-func (l *topicAccounts) rank() {
-	if l.isRanked {
-		return
+// ranksByName returns the place of each account in the order of the names, so that sorting the partitions of
+// outages can compare numbers.
+func (l *topicAccounts) ranksByName() []int32 {
+	if len(l.ranks) == len(l.all) {
+		return l.ranks
 	}
-	slices.SortFunc(l.all, func(a, b *topicAccount) int { return strings.Compare(a.name, b.name) })
-	for rank, account := range l.all {
-		account.rank = int32(rank)
+	sorted := slices.Clone(l.all)
+	slices.SortFunc(sorted, func(a, b *topicAccount) int { return strings.Compare(a.name, b.name) })
+	l.ranks = make([]int32, len(sorted))
+	for rank, account := range sorted {
+		l.ranks[account.index] = int32(rank)
 	}
-	l.isRanked = true
+	return l.ranks
 }
 
 // totals returns the totals of up to limit of the affected topics, longest first, and the number of all.

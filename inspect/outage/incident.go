@@ -32,9 +32,9 @@ func (i *Incident) UpTo() time.Duration { return toDuration(i.span.length()) }
 
 // TopicCount returns the length of [Incident.Topics], without sorting the names.
 func (i *Incident) TopicCount() int {
-	ranks := sliceutil.Map(i.topics, func(a *topicAccount) int32 { return a.rank })
-	slices.Sort(ranks)
-	return len(slices.Compact(ranks))
+	indexes := sliceutil.Map(i.topics, func(a *topicAccount) int32 { return a.index })
+	slices.Sort(indexes)
+	return len(slices.Compact(indexes))
 }
 
 // Topics returns the sorted names of the affected topics.

@@ -7,7 +7,7 @@ import "time"
 // A stall reaches back in time, and can join periods that were separate. Those are therefore kept until they
 // end before the horizon, which is the earliest time at which a stall that is not yet reported can begin.
 type ledger struct {
-	accounts topicAccounts
+	accounts *topicAccounts
 	horizon  int64
 
 	// recent has the incidents that can still grow, oldest first. While an outage is open, it belongs to

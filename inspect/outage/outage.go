@@ -82,7 +82,8 @@ type Outage struct {
 	Election  Election      // for QuorumLeaderless
 
 	trigger    *trigger
-	partitions []partition
+	accounts   *topicAccounts // nil if there are no partitions
+	partitions []listedPartition
 	isSorted   bool // see [Outage.sortPartitions]
 }
 
@@ -96,6 +97,14 @@ type partition struct {
 	topic *topicAccount
 	id    int32
 }
+
+// A listedPartition is a [partition] in half the memory, because the outages of a large cluster list millions.
+type listedPartition struct {
+	topic int32 // see [topicAccount.index]
+	id    int32
+}
+
+func (p partition) listed() listedPartition { return listedPartition{topic: p.topic.index, id: p.id} }
 
 // Cause returns what the log records as the reason for the outage, or "".
 func (o *Outage) Cause() Cause {
@@ -131,7 +140,7 @@ func (o *Outage) Partitions() iter.Seq2[string, int32] {
 	o.sortPartitions()
 	return func(yield func(string, int32) bool) {
 		for _, p := range o.partitions {
-			if !yield(p.topic.name, p.id) {
+			if !yield(o.accounts.all[p.topic].name, p.id) {
 				return
 			}
 		}
@@ -144,7 +153,7 @@ func (o *Outage) Topics() []string {
 	var names []string
 	for i, p := range o.partitions {
 		if i == 0 || p.topic != o.partitions[i-1].topic {
-			names = append(names, p.topic.name)
+			names = append(names, o.accounts.all[p.topic].name)
 		}
 	}
 	return names
@@ -153,12 +162,13 @@ func (o *Outage) Topics() []string {
 // sortPartitions also removes duplicates, because a partition that flaps joins an outage several times.
 // Most outages are never shown, and are not sorted.
 func (o *Outage) sortPartitions() {
-	if o.isSorted {
+	if o.isSorted || len(o.partitions) <= 1 {
 		return
 	}
-	slices.SortFunc(o.partitions, func(a, b partition) int {
+	ranks := o.accounts.ranksByName()
+	slices.SortFunc(o.partitions, func(a, b listedPartition) int {
 		if a.topic != b.topic {
-			return cmp.Compare(a.topic.rank, b.topic.rank)
+			return cmp.Compare(ranks[a.topic], ranks[b.topic])
 		}
 		return cmp.Compare(a.id, b.id)
 	})
@@ -172,7 +182,7 @@ func (o *Outage) add(p partition, start, end Position) {
 	o.Start = min(o.Start, start.Time)
 	o.EndOffset = max(o.EndOffset, end.Offset)
 	o.End = max(o.End, end.Time)
-	o.partitions = append(o.partitions, p)
+	o.partitions = append(o.partitions, p.listed())
 }
 
 // inherit takes the cause from the part of the outage that precedes the selected range, unless that is nil.

@@ -21,13 +21,10 @@ type Report struct {
 
 	outages   map[Kind][]*Outage // longest first
 	incidents []*Incident        // longest first
-	accounts  *topicAccounts
 }
 
 // Outages returns the longest outages, up to limit of each kind, longest first.
 func (r *Report) Outages(limit int) []*Outage {
-	r.accounts.rank()
-
 	var outages []*Outage
 	for _, list := range r.outages {
 		outages = append(outages, list[:min(len(list), limit)]...)

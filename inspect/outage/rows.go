@@ -52,6 +52,7 @@ type growingOutage[Key comparable] struct {
 // A rowBuilder collects the outages of the selected kinds.
 type rowBuilder struct {
 	fold     int64 // in milliseconds
+	accounts *topicAccounts
 	complete map[Kind]*longest[*Outage]
 
 	waves         map[onset]*wave         // the latest of each onset
@@ -62,8 +63,9 @@ type rowBuilder struct {
 	spareStalls   []*Outage                 // too short to be kept; a replica that flaps causes one after another
 }
 
-func newRowBuilder(opts Options) rowBuilder {
+func newRowBuilder(opts Options, accounts *topicAccounts) rowBuilder {
 	b := rowBuilder{
+		accounts:      accounts,
 		fold:          opts.Fold.Milliseconds(),
 		complete:      map[Kind]*longest[*Outage]{},
 		waves:         map[onset]*wave{},
@@ -120,7 +122,8 @@ func (b *rowBuilder) addPartition(p partition, open openPartition, end Position,
 		Broker:     open.wave.trigger.broker,
 		MinISR:     open.wave.minISR,
 		trigger:    open.wave.trigger,
-		partitions: []partition{p},
+		accounts:   b.accounts,
+		partitions: []listedPartition{p.listed()},
 	}
 	latest := growingOutage[ending]{Outage: o, key: key, firstEnd: end.Time}
 	b.growing = append(b.growing, latest)
@@ -172,7 +175,8 @@ func (b *rowBuilder) addStall(s *stall) {
 		IsClipped:  s.isClipped,
 		Broker:     s.broker,
 		trigger:    o.trigger,
-		partitions: append(o.partitions[:0], s.partition),
+		accounts:   b.accounts,
+		partitions: append(o.partitions[:0], s.partition.listed()),
 	}
 	b.growingStalls = append(b.growingStalls, growingOutage[stallKey]{Outage: o, key: s.stallKey, firstEnd: s.end.Time})
 }

@@ -51,7 +51,7 @@ func (c *openCount) end(time int64) int64 {
 // it has only what single stalls need, and fills one cache line.
 type topicAccount struct {
 	name     string
-	rank     int32 // unique; in the order of the names after [topicAccounts.rank]
+	index    int32 // in [topicAccounts.all]
 	incident int32 // the number of the latest incident that lists the topic
 
 	latest  span  // the latest period with outages of any level

@@ -86,14 +86,15 @@ type Tracker struct {
 func NewTracker(opts Options) *Tracker {
 	opts.Limit = cmp.Or(opts.Limit, MaxListed)
 	opts.SizeLimit = cmp.Or(opts.SizeLimit, defaultSizeLimit)
+	accounts := &topicAccounts{byName: map[string]*topicAccount{}}
 	t := &Tracker{
 		lastOffset:  -1,
 		partitions:  openPartitions{topics: map[metadata.UUID]*openTopic{}},
 		brokers:     map[int32]*Outage{},
 		directories: map[Directory]*openDirectory{},
 		triggers:    latestTriggers{},
-		rows:        newRowBuilder(opts),
-		ledger:      ledger{accounts: topicAccounts{byName: map[string]*topicAccount{}}},
+		rows:        newRowBuilder(opts, accounts),
+		ledger:      ledger{accounts: accounts},
 	}
 	t.ledger.incidents = longest[*Incident]{limit: opts.Limit, sizeLimit: opts.SizeLimit}
 	t.session, t.lag = newWindows(opts.Timeouts)
@@ -159,9 +160,8 @@ func (t *Tracker) Report(topicLimit int) *Report {
 		Leaderless:    t.leaderless,
 		outages:       map[Kind][]*Outage{},
 		incidents:     t.ledger.incidents.kept,
-		accounts:      &t.ledger.accounts,
 	}
-	r.Topics, r.TopicCount = r.accounts.totals(topicLimit)
+	r.Topics, r.TopicCount = t.ledger.accounts.totals(topicLimit)
 	for kind, list := range t.rows.complete {
 		list.trim()
 		r.outages[kind] = list.kept

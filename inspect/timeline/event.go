@@ -67,7 +67,8 @@ type Event struct {
 	// For folded events, which combine the same change to several partitions.
 	subject    *subject // the wording of the description
 	partitions []partitionChange
-	line       []byte // the description, in place of Text; valid until the next event
+	packed     *packedChanges // precede partitions; nil once the event is released
+	line       []byte         // the description, in place of Text; valid until the next event
 
 	foldWindow int64 // how long after LastTime a record can join, in milliseconds
 }

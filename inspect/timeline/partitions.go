@@ -41,6 +41,7 @@ func (o *observer) join(s *subject, change partitionChange, nodes []int32) {
 	}
 	o.makeRoom(s.event)
 	s.event.addPartition(o.step, change, nodes)
+	o.packer.noteChange(s.event)
 	s.event.addPartitionChange(change.topic, change.partition, o.partitionChange)
 }
 

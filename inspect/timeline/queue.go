@@ -71,6 +71,7 @@ type subject struct {
 type queue struct {
 	waiting []*Event // oldest first
 	storage []*Event // the whole array behind waiting, from which released events are sliced off
+	packer  packer
 
 	subjects    map[foldKey]*subject
 	isrSubjects map[brokerPair]isrSubjects // a cache of entries of subjects
@@ -146,7 +147,7 @@ func (q *queue) allocateEvent() *Event {
 
 // makeRoom moves the partitions of e to a spare list if they have outgrown a small list.
 func (q *queue) makeRoom(e *Event) {
-	if last := len(q.spareLists) - 1; len(e.partitions) == maxRecycledPartitions && last >= 0 {
+	if last := len(q.spareLists) - 1; len(e.partitions) == maxRecycledPartitions && last >= 0 && e.packed == nil {
 		e.partitions = append(q.spareLists[last], e.partitions...)
 		q.spareLists = q.spareLists[:last]
 	}
@@ -204,6 +205,8 @@ func (q *queue) releaseOldest() {
 	e := q.waiting[0]
 	q.waiting[0] = nil // let the garbage collector free the event
 	q.waiting = q.waiting[1:]
+
+	q.packer.release(e)
 
 	// Keep later records from joining the event.
 	e.isOpen = false

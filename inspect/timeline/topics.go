@@ -98,7 +98,7 @@ func (o *observer) joinTopicSetup(r *metadata.ConfigRecord) bool {
 func (o *observer) closeEventsOf(name string) {
 	isOfTopic := func(change partitionChange) bool { return change.topic == name }
 	for _, e := range o.waiting {
-		if e.isOpen && slices.ContainsFunc(e.partitions, isOfTopic) {
+		if e.isOpen && slices.ContainsFunc(o.packer.changesOf(e), isOfTopic) {
 			e.isOpen = false
 		}
 	}
