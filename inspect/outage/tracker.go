@@ -28,7 +28,7 @@ type Options struct {
 // A PartitionUpdate is the state of a partition from a position on.
 type PartitionUpdate struct {
 	At    Position
-	Topic *image.Topic // its partitions are not read
+	Topic *image.Topic // its partitions are only counted
 	ID    int32
 	ISR   []int32
 
@@ -481,7 +481,7 @@ func (t *Tracker) beginPartition(u *PartitionUpdate, next onset, start int64) {
 	}
 	open := openPartition{start: Position{Offset: u.At.Offset, Time: start}}
 	open.wave = t.rows.waveOf(next, open.start, departure)
-	account := t.partitions.add(u.Topic.ID, t.ledger.accounts.of(refTo(u.Topic)), u.ID, open)
+	account := t.partitions.add(u.Topic, t.ledger.accounts.of(refTo(u.Topic)), u.ID, open)
 	if !t.rows.lists(next.state.Kind()) {
 		return
 	}
@@ -507,7 +507,7 @@ func (t *Tracker) endPartition(topic metadata.UUID, id int32, at Position, outco
 // EndTopic ends the outages of all partitions of a topic.
 func (t *Tracker) EndTopic(topic metadata.UUID, at Position, outcome Outcome) {
 	if open := t.partitions.topics[topic]; open != nil {
-		for id := range open.partitions {
+		for id := range open.all {
 			t.endPartition(topic, id, at, outcome)
 		}
 	}
@@ -614,7 +614,7 @@ func (t *Tracker) IsExplainedBy(earlier *Tracker) bool {
 		}
 	}
 	for topicID, open := range t.partitions.topics {
-		for id, p := range open.partitions {
+		for id, p := range open.all {
 			if p.wave.state == stalled || !t.rows.lists(p.wave.state.Kind()) {
 				continue
 			}
@@ -641,7 +641,7 @@ func (t *Tracker) Inherit(earlier *Tracker) {
 
 	waves := map[wave]*wave{}
 	for topicID, open := range t.partitions.topics {
-		for id, p := range open.partitions {
+		for id, p := range open.all {
 			old := earlier.partitions.waveOf(topicID, id)
 			if old == nil || old.state != p.wave.state {
 				continue
@@ -652,7 +652,7 @@ func (t *Tracker) Inherit(earlier *Tracker) {
 				waves[inherited] = new(inherited)
 				t.evidenceAt(p.start.Time).addCause(old.trigger.cause, old.trigger.broker)
 			}
-			open.partitions[id] = openPartition{wave: waves[inherited], start: p.start}
+			open.set(id, openPartition{wave: waves[inherited], start: p.start})
 		}
 	}
 

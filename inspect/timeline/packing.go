@@ -8,7 +8,7 @@ import "encoding/binary"
 const (
 	// maxUnpacked is the number of waiting changes above which they are packed. Packing takes time, and
 	// most logs never need it.
-	maxUnpacked = 200_000
+	maxUnpacked = 100_000
 
 	// minPacked is the least number of an event's changes that are packed at once.
 	minPacked = 1024
