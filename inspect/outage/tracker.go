@@ -39,16 +39,6 @@ type PartitionUpdate struct {
 	IsSelected   bool  // otherwise, the update can only end an outage
 }
 
-// A removal is a partition whose ISR a serving broker has left. Kafka writes the removals before the record
-// that fences the broker, so only the following records show which rule applies.
-type removal struct {
-	topic          topicRef
-	partition      partition // lacks the account before [Tracker.findAccounts]
-	at             Position
-	broker, leader int32 // leader is the previous one, or NoNode if that is unknown
-	next           Availability
-}
-
 // An openDirectory is a log directory whose outage has not ended.
 type openDirectory struct {
 	*Outage
@@ -325,18 +315,10 @@ func (t *Tracker) LeaveISR(u *PartitionUpdate, broker, leader int32) {
 	})
 }
 
-// findAccounts completes the partitions of removals. Their accounts are rarely in the CPU cache, and the
-// processor overlaps the waits for memory only in a short loop.
-func (t *Tracker) findAccounts(removals []removal) {
-	for i := range removals {
-		removals[i].partition.topic = t.ledger.accounts.of(removals[i].topic)
-	}
-}
-
 // attributeRemovals turns the removals that belong to a broker's record into stalls with a common start.
 func (t *Tracker) attributeRemovals(broker int32, at Position, cause Cause, start int64) {
 	undecided := t.removals[t.firstOpen:]
-	t.findAccounts(undecided)
+	findAccounts(undecided, t.ledger.accounts)
 	kept := undecided[:0]
 	ledger := t.updatedLedger()
 	for _, r := range undecided {
@@ -365,7 +347,7 @@ func (t *Tracker) decideRemovals(end int) {
 	if end == t.firstOpen {
 		return
 	}
-	t.findAccounts(t.removals[t.firstOpen:end])
+	findAccounts(t.removals[t.firstOpen:end], t.ledger.accounts)
 	ledger := t.updatedLedger()
 	for i := t.firstOpen; i < end; i++ {
 		r := &t.removals[i]
