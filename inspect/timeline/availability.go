@@ -129,9 +129,15 @@ func (o *observer) followTransition(topic *image.Topic, before, after *image.Par
 	if !o.outages.IsFollowing() {
 		return
 	}
-	update := outage.PartitionUpdate{
-		At: o.position(), Topic: topic, ID: after.ID, ISR: after.ISR, Departed: unknownNode, IsSelected: o.isMatch,
-	}
+
+	// A composite literal would be built on the stack and then copied, which is slow for each record.
+	var update outage.PartitionUpdate
+	update.At = o.position()
+	update.Topic = topic
+	update.ID = after.ID
+	update.ISR = after.ISR
+	update.Departed = unknownNode
+	update.IsSelected = o.isMatch
 	if before != nil {
 		update.Departed = outage.FindDeparted(before, after)
 		o.outages.MoveReplicas(before, after, update.At)

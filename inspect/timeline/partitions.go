@@ -158,20 +158,19 @@ func (o *observer) reportISRChange(topic *image.Topic, before, after *image.Part
 // isrSubject returns the subject of the events in which brokers make the given change.
 // brokers must not be empty.
 func (o *observer) isrSubject(change isrChange, brokers []int32) *subject {
-	pair := brokerPair{brokers[0], brokers[len(brokers)-1]}
-	isPair := len(brokers) == 1 || (len(brokers) == 2 && pair[0] != pair[1])
-	if !isPair {
+	first := brokers[0]
+	last := brokers[len(brokers)-1]
+	isCacheable := len(brokers) == 1 || (len(brokers) == 2 && first != last)
+	if !isCacheable {
 		return o.subjectFor(change.foldKey(brokers))
 	}
-	if cached := o.isrSubjects[pair][change]; cached != nil {
+	if cached := *o.isrSubjects.at(first, last, change); cached != nil {
 		return cached
 	}
 
-	// subjectFor can clear the cache, so the entry is read afterwards.
+	// subjectFor can clear the cache, so the entry is found again afterwards.
 	s := o.subjectFor(change.foldKey(brokers))
-	entry := o.isrSubjects[pair]
-	entry[change] = s
-	o.isrSubjects[pair] = entry
+	*o.isrSubjects.at(first, last, change) = s
 	return s
 }
 

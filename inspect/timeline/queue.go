@@ -3,6 +3,8 @@ package timeline
 import (
 	"maps"
 	"strings"
+
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 )
 
 const (
@@ -46,13 +48,18 @@ type partitionChange struct {
 	detail    string // may differ between the partitions of an event, such as the new leader
 }
 
-// A brokerPair holds the IDs of two different brokers that leave or join ISRs, or the ID of a single
-// broker twice. Nearly all changes are of this kind, and a map with 8-byte keys is much faster than
-// a map with a foldKey.
-type brokerPair [2]int32
+// An isrCache has the subjects of the changes in which one or two brokers leave or join ISRs. Nearly all
+// changes are of this kind, and finding them here is much faster than building a foldKey.
+type isrCache struct {
+	byBrokers sliceutil.IDMap[sliceutil.IDMap[[isrChangeCount]*subject]]
+}
 
-// isrSubjects has the subject for each [isrChange] of the same brokers, or nil if none is cached.
-type isrSubjects [isrChangeCount]*subject
+// at returns the address of an entry, which is nil if no subject is cached. For a single broker, first
+// and last are the same.
+func (c *isrCache) at(first, last int32, change isrChange) **subject {
+	// The bits that differ make a small number even if the IDs are large.
+	return &c.byBrokers.At(first).At(first ^ last)[change]
+}
 
 // A subject holds what all events with the same foldKey share: their kind, the fixed words of
 // their description, and the event that the next change can join.
@@ -74,7 +81,7 @@ type queue struct {
 	packer  packer
 
 	subjects    map[foldKey]*subject
-	isrSubjects map[brokerPair]isrSubjects // a cache of entries of subjects
+	isrSubjects isrCache // a cache of entries of subjects
 
 	yield   func(*Event) bool // receives complete events, and returns false to stop
 	stopped bool              // yield has returned false
@@ -97,7 +104,7 @@ func (q *queue) subjectFor(key foldKey) *subject {
 
 	if len(q.subjects) > maxSubjects {
 		maps.DeleteFunc(q.subjects, func(_ foldKey, s *subject) bool { return s.event == nil })
-		clear(q.isrSubjects)
+		q.isrSubjects = isrCache{}
 	}
 
 	previousLeader := "none"

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/config"
 	"github.com/kraftctl/kraftctl/kraft/image"
 )
@@ -74,10 +75,10 @@ type Resolver struct {
 	uncapped []int32 // the result of [image.Image.UncappedBrokers]
 
 	// These fields cache the lookups, which would otherwise be repeated per partition.
-	topic     string                // most recently used topic
-	overrides map[string]string     // configs of that topic
-	minISRs   map[int32]minISRValue // by leader, for the topics that do not override it
-	unclean   *configValue          // likewise, for the active controller
+	topic     string                         // most recently used topic
+	overrides map[string]string              // configs of that topic
+	minISRs   *sliceutil.IDMap[*minISRValue] // by leader, for the topics that do not override it
+	unclean   *configValue                   // likewise, for the active controller
 }
 
 // A configValue is the effective value of a config.
@@ -92,7 +93,7 @@ func NewResolver(state *image.Image, static StaticConfigs) Resolver {
 		state:    state,
 		static:   static,
 		uncapped: state.UncappedBrokers(),
-		minISRs:  map[int32]minISRValue{},
+		minISRs:  new(sliceutil.IDMap[*minISRValue]),
 	}
 }
 
@@ -104,9 +105,12 @@ func (c *Resolver) MinISR(topic string, p *image.Partition) (required int, isAss
 	var value minISRValue
 	if text, ok := c.Overrides(topic)[MinISR]; ok {
 		value = parseMinISR(configValue{text: text})
-	} else if value, ok = c.minISRs[p.Leader]; !ok {
-		value = parseMinISR(c.brokerConfig(MinISR, DefaultMinISR, p.Leader))
-		c.minISRs[p.Leader] = value
+	} else {
+		cached := c.minISRs.At(p.Leader)
+		if *cached == nil {
+			*cached = new(parseMinISR(c.brokerConfig(MinISR, DefaultMinISR, p.Leader)))
+		}
+		value = **cached
 	}
 
 	if slices.Contains(c.uncapped, p.Leader) {
