@@ -121,8 +121,9 @@ func TestFailedDisk(t *testing.T) {
 		// The controller can elect a leader for the partition on the healthy disk.
 		want := map[int32][]int32{0: {11}, 1: nil}
 		for _, affected := range damage.Partitions {
-			if got := damage.Details(affected).WaitsFor; !slices.Equal(got, want[affected.Partition]) {
-				t.Errorf("partition %d waits for brokers %v, want %v", affected.Partition, got, want[affected.Partition])
+			id := affected.Partition
+			if got := damage.Details(affected).WaitsFor; !slices.Equal(got, want[id]) {
+				t.Errorf("partition %d waits for brokers %v, want %v", id, got, want[id])
 			}
 		}
 	})
