@@ -35,7 +35,9 @@ func (d cellDisk) isIntact() bool { return d == intactAfterStop || d == intactAf
 func (d cellDisk) hasEmptyDirectory() bool { return d == emptyDisk || d == oneOfTwoEmpty }
 
 // hasLostMetadata reports whether the disk lacks the latest files of the metadata log.
-func (d cellDisk) hasLostMetadata() bool { return !d.isIntact() && d != oneOfTwoEmpty && d != withoutTail }
+func (d cellDisk) hasLostMetadata() bool {
+	return !d.isIntact() && d != oneOfTwoEmpty && d != withoutTail
+}
 
 // endsCleanly reports whether the broker's last run ends with a clean shutdown instead of a kill.
 func (d cellDisk) endsCleanly() bool { return d == intactAfterStop || d == earlierCopy }
@@ -192,7 +194,8 @@ func cellsAfterElections() []startCell {
 	var cells []startCell
 	for _, disk := range []cellDisk{intactAfterStop, intactAfterKill, emptyDisk} {
 		for _, place := range []cellPlace{afterHarmlessElection, afterLossyElection} {
-			cells = append(cells, cellsWithQuorum(startCell{disk: disk, place: place, peer: peerRunning, replicas: 2})...)
+			cell := startCell{disk: disk, place: place, peer: peerRunning, replicas: 2}
+			cells = append(cells, cellsWithQuorum(cell)...)
 		}
 	}
 	crashed := startCell{disk: intactAfterKill, place: afterHarmlessElection, peer: peerRunning, replicas: 3}

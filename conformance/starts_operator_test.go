@@ -304,12 +304,16 @@ type preflightAnswer struct {
 func (c *cellCluster) preflight(t *testing.T, nodes ...*node) preflightAnswer {
 	t.Helper()
 	files := sliceutil.Map(nodes, func(n *node) string { return n.conf })
-	got := c.run(t, slices.Concat([]string{"preflight", "--kafka-version", c.cell.version, "--output", "json"}, files)...)
+	command := []string{"preflight", "--kafka-version", c.cell.version, "--output", "json"}
+	got := c.run(t, slices.Concat(command, files)...)
 
 	var report struct{ Findings []finding.Fix }
 	if err := json.Unmarshal([]byte(got.stdout), &report); err != nil || got.code != exitOK && got.code != exitProblem {
 		c.fatalf(t, "preflight has given no verdict (%v): %v", err, got)
 	}
 	forbidsStart := func(fix finding.Fix) bool { return fix.Prohibits(finding.Start(int32(c.broker.id))) }
-	return preflightAnswer{hasPassed: got.code == exitOK, forbidsStart: slices.ContainsFunc(report.Findings, forbidsStart)}
+	return preflightAnswer{
+		hasPassed:    got.code == exitOK,
+		forbidsStart: slices.ContainsFunc(report.Findings, forbidsStart),
+	}
 }

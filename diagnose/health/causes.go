@@ -182,9 +182,10 @@ func (a causeAnalysis) followsFromClusterIDs(cause, f finding.Finding) bool {
 	if check.HasRule(f, clusterrules.NoLeader) {
 		return f.IsSymptom
 	}
-	return check.HasRule(f, clusterrules.ControllersUnavailable) && slices.ContainsFunc(a.nodes, func(n *facts.Node) bool {
+	isAffectedController := func(n *facts.Node) bool {
 		return n.Settings().IsController() && slices.Contains(cause.NodeIDs, n.Settings().NodeID)
-	})
+	}
+	return check.HasRule(f, clusterrules.ControllersUnavailable) && slices.ContainsFunc(a.nodes, isAffectedController)
 }
 
 // isErrorOf reports whether cause is an error in the files of a node that scope selects for f.

@@ -56,11 +56,13 @@ func TestMissedTime(t *testing.T) {
 		{"clock set back", false, records{idle(4000, 4001), idle(100, 101)}, 2 * time.Second},
 		{
 			"unfenced in the leader's snapshot", true,
-			records{inSnapshot(&metadata.RegisterBrokerRecord{BrokerId: broker}), idle(101, 160)}, time.Minute,
+			records{inSnapshot(&metadata.RegisterBrokerRecord{BrokerId: broker}), idle(101, 160)},
+			time.Minute,
 		},
 		{
 			"fenced in the leader's snapshot", false,
-			records{inSnapshot(&metadata.RegisterBrokerRecord{BrokerId: broker, Fenced: true}), idle(101, 160)}, 0,
+			records{inSnapshot(&metadata.RegisterBrokerRecord{BrokerId: broker, Fenced: true}), idle(101, 160)},
+			0,
 		},
 		{"missing from the leader's snapshot", false, records{inSnapshot(&metadata.TopicRecord{}), idle(101, 160)}, 0},
 	}

@@ -149,7 +149,9 @@ func optionsForBroker(controller *config.Node, broker *image.Broker) []kafka.Opt
 	controllerProtocol := controller.ProtocolMap[controller.ControllerListenerName()]
 
 	// The credentials go only to the inter-broker listener if the file names one.
-	isInterBroker := func(e image.Endpoint) bool { return strings.EqualFold(e.Name, controller.InterBrokerListenerName) }
+	isInterBroker := func(e image.Endpoint) bool {
+		return strings.EqualFold(e.Name, controller.InterBrokerListenerName)
+	}
 	knowsInterBroker := slices.ContainsFunc(broker.Endpoints, isInterBroker)
 
 	var all []kafka.Options

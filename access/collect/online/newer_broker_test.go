@@ -63,7 +63,8 @@ func TestBrokersToCompare(t *testing.T) {
 		1_000_000: nil, // the log ends with a recovery
 		1_000_001: {running},
 	} {
-		brokers := brokersToCompare(&facts.MetadataLog{EndEpoch: epoch, State: &facts.Metadata{Image: state}}, controller)
+		log := &facts.MetadataLog{EndEpoch: epoch, State: &facts.Metadata{Image: state}}
+		brokers := brokersToCompare(log, controller)
 		if got := sliceutil.Map(brokers, func(b *image.Broker) int32 { return b.ID }); !slices.Equal(got, want) {
 			t.Errorf("in epoch %d, the brokers are %v, want %v", epoch, got, want)
 		}

@@ -310,7 +310,8 @@ func restoreEpochFix(connection kafkatool.Connection, partitions []hangingPartit
 		"the next commit.", text.Count(int(missing), "epoch")).
 		Thenf("Fence transactional ID %q %s, with Admin.fenceProducers or, on Kafka 4.1 or later, with this command.",
 			state.ID, text.Count(int(missing), "time")).Run(repeat).
-		Thenf("Do not abort the transaction if doctor offers that now, because the coordinator has forgotten the commit.")
+		Thenf("Do not abort the transaction if doctor offers that now, because the coordinator has " +
+			"forgotten the commit.")
 }
 
 // oldTransactionFinding describes a transaction that has outlived its timeout.

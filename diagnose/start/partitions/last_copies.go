@@ -90,7 +90,8 @@ func areAllDirectories(dirs []*facts.Directory, registration *image.Broker) bool
 
 // firstOffsetToDelete returns the offset to which a replica that ends at end will truncate its log.
 func firstOffsetToDelete(
-	p *check.Pass, election timeline.UncleanElection, partition string, replica facts.Replica, end replicadiff.ReplicaEnd,
+	p *check.Pass, election timeline.UncleanElection, partition string,
+	replica facts.Replica, end replicadiff.ReplicaEnd,
 ) (offset int64, isKnown bool) {
 	if answer, isAnswered := p.PassedNode(end.Broker).Facts.EpochEnds.Value[partition]; isAnswered {
 		// If the leader lacks the replica's last epoch, it has answered for an earlier one.

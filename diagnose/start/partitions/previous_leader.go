@@ -93,8 +93,8 @@ func uncomparedReplicas(n *check.Node, partitions []string) finding.Skipped {
 		IsFailure: true,
 		Fix: finding.Fixf("Run this command again with the configuration file of %s while the leaders are running, "+
 			"or pass their disks too.", n.Title()).
-			Thenf("If that is impossible or does not help, copy those partition directories to a place outside log.dirs before " +
-				"the start."),
+			Thenf("If that is impossible or does not help, copy those partition directories to a place " +
+				"outside log.dirs before the start."),
 	}
 }
 

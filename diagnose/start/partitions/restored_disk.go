@@ -207,7 +207,8 @@ func restoredDiskHazard(p *check.Pass, n *check.Node, registration *image.Broker
 	case len(toElect) > 0:
 		steps = electPeerFix(p, n, toElect)
 	default:
-		hazard.Why = "The disk lacks the topic records that the broker has received since, and no other replica has them."
+		hazard.Why = "The disk lacks the topic records that the broker has received since, and no other " +
+			"replica has them."
 		steps = finding.Advice("Accept the loss of the later records, and override the refusal of 'kraftctl ensure'.").
 			See("override-refusal")
 	}

@@ -107,7 +107,8 @@ func otherClusterFinding(p *check.Pass, n *check.Node) (finding.Finding, bool) {
 
 	if !slices.ContainsFunc(n.Facts.Directories, func(dir *facts.Directory) bool { return !dir.WillBeFormatted }) {
 		f := rules.ClusterIDDiffers.Finding(finding.Place{File: n.File},
-			"%s would be formatted with cluster ID %s, but %s have %s", n.Title(), foreign.own, others, foreign.expected)
+			"%s would be formatted with cluster ID %s, but %s have %s",
+			n.Title(), foreign.own, others, foreign.expected)
 		f.Fix = finding.Forbidf(finding.Format(n.NodeID), "Do not format %s yet.", n.Title()).
 			Thenf("Correct --cluster-id, or point the node at the controllers of its own cluster.")
 		return f.WithEvidence(evidence...), true

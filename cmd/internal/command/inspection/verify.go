@@ -121,8 +121,9 @@ func requireMetadataLog(targets []source.Target) error {
 		return nil
 	}
 	return cli.UsageError(fmt.Errorf("%s has replicas, but no metadata log with records was found", withReplicas),
-		"check that the node's metadata.log.dir (by default the first entry of log.dirs) is mounted and was passed; if "+
-			metalog.PartitionDir+" is missing there, run 'kraftctl doctor' on the node's configuration file before you start the node")
+		"check that the node's metadata.log.dir (by default the first entry of log.dirs) is mounted and was "+
+			"passed; if "+metalog.PartitionDir+" is missing there, run 'kraftctl doctor' on the node's "+
+			"configuration file before you start the node")
 }
 
 // mayHaveRecords reports whether log has records or cannot be read. The report already has the read error.
