@@ -1,6 +1,7 @@
 // Package golden compares the output of a test with a reviewed file in testdata.
 //
 // Import it only from tests. It defines the flag -update, which rewrites the files.
+// "make update" passes that flag to every package whose tests import this one.
 package golden
 
 import (
@@ -32,6 +33,6 @@ func Check(tb testing.TB, name, got string) {
 		tb.Fatal(err)
 	}
 	if got != string(want) {
-		tb.Errorf("output differs from %s\ngot:\n%s\nwant:\n%s", file, got, want)
+		tb.Errorf("output differs from %s; to accept it, run: make update\ngot:\n%s\nwant:\n%s", file, got, want)
 	}
 }
