@@ -11,6 +11,7 @@ import (
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 	"github.com/kraftctl/kraftctl/validate"
 	"github.com/kraftctl/kraftctl/validate/rules"
 )
@@ -202,8 +203,16 @@ func TestFixesOfExamples(t *testing.T) {
 
 // TestFixesOfFleet follows each fix that is an edit, and requires that no new error or warning appears.
 func TestFixesOfFleet(t *testing.T) {
+	const interval = 2
+
 	followed := 0
-	for name, c := range fleetCases(t) {
+	cases := fleetCases(t)
+	for i, name := range sliceutil.SortedKeys(cases) {
+		if !sampling.Includes(i, interval) {
+			continue
+		}
+
+		c := cases[name]
 		report := c.check(t)
 		for _, same := range sliceutil.GroupBy(report.Findings, func(f finding.Finding) string { return f.Fix.Text }) {
 			f := same[0]

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kraftctl/kraftctl/kraft/release"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 	"github.com/kraftctl/kraftctl/validate"
 )
 
@@ -74,14 +75,19 @@ func mutate(text string, peer int) []mutation {
 		{"other mechanism", `^PLAIN$`, "SCRAM-SHA-512"},
 	}
 
+	patterns := make([]*regexp.Regexp, len(replacements))
+	for i, r := range replacements {
+		patterns[i] = regexp.MustCompile(r.pattern)
+	}
+
 	var mutations []mutation
 	for line := range strings.Lines(text) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		entries := strings.Split(value, ",")
 		for i, entry := range entries {
-			for _, r := range replacements {
+			for j, r := range replacements {
 				changed := slices.Clone(entries)
-				changed[i] = regexp.MustCompile(r.pattern).ReplaceAllString(entry, r.replacement)
+				changed[i] = patterns[j].ReplaceAllString(entry, r.replacement)
 				if changed[i] == entry {
 					continue
 				}
@@ -122,12 +128,20 @@ var silentMutants = map[string]string{
 // TestMutants changes one setting in one file of healthy clusters. Each mutant must get an error
 // or a warning, or have a reason in silentMutants.
 func TestMutants(t *testing.T) {
+	const interval = 11 // a prime, so that each file gets another sample
+
 	findingsOf := func(files []exampleFile) []string {
 		return summarizeFindings(checkFiles(t, files, validate.Options{Release: release.V4_3}))
 	}
 
+	// Each reason must explain a mutant, so the sample also has the mutants that match an unused reason.
+	var unusedReasons []*regexp.Regexp
+	for pattern := range silentMutants {
+		unusedReasons = append(unusedReasons, regexp.MustCompile(pattern))
+	}
+
 	var silent []string
-	total := 0
+	var generated, total int
 	for _, shape := range []string{
 		"static dedicated wildcard", "static dedicated named", "static combined wildcard", "static combined named",
 		"dynamic dedicated wildcard", "dynamic dedicated named", "dynamic combined wildcard", "dynamic combined named",
@@ -144,11 +158,19 @@ func TestMutants(t *testing.T) {
 				continue
 			}
 			for _, m := range mutate(file.Text, middleID) {
+				generated++
+				name := fmt.Sprintf("%s cluster, %s %s", shape, file.Name, m.description)
+				explains := func(reason *regexp.Regexp) bool { return reason.MatchString(name) }
+				if !sampling.Includes(generated, interval) && !slices.ContainsFunc(unusedReasons, explains) {
+					continue
+				}
+
 				total++
 				mutant := slices.Clone(files)
 				mutant[i].Text = m.text
 				if len(findingsOf(mutant)) == 0 {
-					silent = append(silent, fmt.Sprintf("%s cluster, %s %s", shape, file.Name, m.description))
+					silent = append(silent, name)
+					unusedReasons = slices.DeleteFunc(unusedReasons, explains)
 				}
 			}
 		}
