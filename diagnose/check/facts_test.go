@@ -2,6 +2,7 @@ package check_test
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,6 +20,7 @@ import (
 	"github.com/kraftctl/kraftctl/inspect/zkmigration"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 	"github.com/kraftctl/kraftctl/testkit/scenario"
 )
 
@@ -121,6 +123,7 @@ func TestSuitesRequestTheirFacts(t *testing.T) {
 //   - If no active controller provides the metadata, a start is simulated from the disks. That
 //     is the normal case, and the absence of a controller is itself a finding.
 func TestUnknownFacts(t *testing.T) {
+	const interval = 5
 	reason := facts.Reason{Cause: facts.NotAvailable, Message: "the test has hidden a fact"}
 
 	forEachRun(t, func(t *testing.T, cluster *facts.Cluster, checks check.Suite) {
@@ -128,7 +131,13 @@ func TestUnknownFacts(t *testing.T) {
 		forgetter := scenario.NewForgetter(cluster)
 		want := observe(cluster, checks)
 
-		for kind, name := range kindNames {
+		shift := len(t.Name()) // so that the scenarios hide different kinds
+		for i, kind := range slices.Sorted(maps.Keys(kindNames)) {
+			if !sampling.Includes(i+shift, interval) {
+				continue
+			}
+
+			name := kindNames[kind]
 			partial := forgetter.Forget(withRelated(kind), reason)
 			got := observe(partial, checks)
 			mentionsReason := func(skipped finding.Skipped) bool { return skipped.Because == reason.Message }

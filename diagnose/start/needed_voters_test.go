@@ -17,6 +17,7 @@ import (
 	"github.com/kraftctl/kraftctl/diagnose/health"
 	"github.com/kraftctl/kraftctl/internal/finding"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 	"github.com/kraftctl/kraftctl/testkit/scenario"
 	"github.com/kraftctl/kraftctl/testkit/starts"
 )
@@ -26,11 +27,16 @@ import (
 // remaining voters, unless its next step starts the missing one. preflight and ensure do not collect the
 // state of the voters.
 func TestNoReportStopsANeededVoter(t *testing.T) {
+	const interval = 3
+
 	paths, err := filepath.Glob("../check/testdata/scenarios/*.txtar")
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("found no scenarios: %v", err)
 	}
-	for _, path := range paths {
+	for i, path := range paths {
+		if !sampling.Includes(i, interval) {
+			continue
+		}
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			t.Parallel()
 			archive, err := txtar.ParseFile(path)
@@ -42,7 +48,10 @@ func TestNoReportStopsANeededVoter(t *testing.T) {
 	}
 
 	bases, situations := starts.Load(t, "../../testdata/starts")
-	for _, s := range append(situations, starts.LoadHandMade(t, "../../testdata/starts")...) {
+	for i, s := range append(situations, starts.LoadHandMade(t, "../../testdata/starts")...) {
+		if !sampling.Includes(i, interval) {
+			continue
+		}
 		t.Run(s.ID, func(t *testing.T) {
 			t.Parallel()
 			checkWithEachVoterDown(t, situationFacts(t, s, bases))

@@ -354,6 +354,9 @@ func TestCommandsAgreeOnConnections(t *testing.T) {
 			t.Parallel()
 			isReached := false
 			for seed := range seeds {
+				if isReached && !sampling.IsFullSuite() {
+					break // the sample ends at the first layout in which validate reports the edit
+				}
 				if sampling.Includes(seed, sampleInterval) {
 					r := rand.New(rand.NewPCG(uint64(i), uint64(seed)))
 					isReached = compareOnEdit(t, r, edit, stores) || isReached

@@ -139,12 +139,15 @@ func diskLayouts() [][]disk {
 }
 
 func TestCommandsAgreeOnDirectories(t *testing.T) {
+	// The intervals share no factor with the number of diskKinds, so each kind occurs in each position.
+	intervalByDiskCount := map[int]int{1: 1, 2: 5, 3: 37}
+
 	for name, hasRecords := range map[string]bool{"used": true, "new": false} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			template := newNodeTemplate(t, hasRecords)
 			for i, disks := range diskLayouts() {
-				if len(disks) == 3 && !sampling.Includes(i, 11) {
+				if !sampling.Includes(i, intervalByDiskCount[len(disks)]) {
 					continue
 				}
 				template.compareCommands(t, diskLayout{disks: disks, hasRecords: hasRecords})

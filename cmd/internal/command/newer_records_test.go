@@ -16,11 +16,13 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/kraft/metadata"
 	"github.com/kraftctl/kraftctl/kraft/metalog"
 	"github.com/kraftctl/kraftctl/kraft/record"
 	"github.com/kraftctl/kraftctl/kraft/release"
 	"github.com/kraftctl/kraftctl/testkit/corpus"
+	"github.com/kraftctl/kraftctl/testkit/sampling"
 	"github.com/kraftctl/kraftctl/testkit/simulate"
 )
 
@@ -262,7 +264,7 @@ func newerSituations(t *testing.T) []newerSituation {
 // version, or with an unknown type.
 func TestNewerRecordsNeverImproveAnAnswer(t *testing.T) {
 	evolutions := map[string]evolution{"tagged": addTaggedField, "ordinary": addOrdinaryField, "type": replaceType}
-	for _, s := range newerSituations(t) {
+	for shift, s := range newerSituations(t) {
 		original := s.ask(t, s.files)
 		for i, q := range s.questions {
 			mustFail := q.promise == staysBad
@@ -272,9 +274,14 @@ func TestNewerRecordsNeverImproveAnAnswer(t *testing.T) {
 			}
 		}
 
-		for _, typ := range metadata.Types() {
-			for name, evolve := range evolutions {
-				files, isChanged := evolveLogs(t, s.files, typ, evolve)
+		for typeIndex, typ := range metadata.Types() {
+			for nameIndex, name := range sliceutil.SortedKeys(evolutions) {
+				// The sample has one evolution of each type, and another one in the next situation.
+				if !sampling.Includes(shift+typeIndex+nameIndex, len(evolutions)) {
+					continue
+				}
+
+				files, isChanged := evolveLogs(t, s.files, typ, evolutions[name])
 				if !isChanged {
 					continue
 				}
