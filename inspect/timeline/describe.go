@@ -24,7 +24,7 @@ func (e *Event) describe(buffer []byte) []byte {
 	switch {
 	case e.Kind == TopicCreated && e.Text == "":
 		e.Text = e.describeCreatedTopics()
-	case len(e.partitions) > 0:
+	case e.partitionChangeCount() > 0:
 		e.summarizePartitions()
 		buffer = e.appendDescription(buffer[:0])
 		e.line = buffer
@@ -34,7 +34,7 @@ func (e *Event) describe(buffer []byte) []byte {
 
 // Summarize completes the fields of an event from [Timeline.ChartEvents], except for its description.
 func (e *Event) Summarize() {
-	if len(e.partitions) > 0 {
+	if e.partitionChangeCount() > 0 {
 		e.summarizePartitions()
 	}
 }
@@ -66,33 +66,71 @@ func (e *Event) describeCreatedTopics() string {
 	return fmt.Sprintf("%d more topics (%s, ...) were created with %s in total", len(topics), examples, partitions)
 }
 
-// summarizePartitions sets Count and Topics from e.partitions, which must not be empty.
+// summarizePartitions sets Count and Topics of a folded event.
 func (e *Event) summarizePartitions() {
-	e.Count = moveRepeatsToEnd(e.partitions)
+	// Only repeats need a list, which takes 40 MB for a million changes.
+	if e.packed != nil && !hasRepeats(e.partitionChanges) {
+		e.Count = e.partitionChangeCount()
+	} else {
+		e.unpack()
+		e.Count = moveRepeatsToEnd(e.partitions)
+	}
 	e.listTopics()
 }
 
-// listTopics sets Topics from e.partitions.
+// listTopics sets Topics of a folded event.
 func (e *Event) listTopics() {
 	e.Topics = e.Topics[:0]
 
 	// Most events have few partitions, for which a search is faster than a map.
-	if len(e.partitions) <= maxRecycledPartitions {
-		for _, p := range e.partitions {
-			if !slices.Contains(e.Topics, p.topic) {
-				e.Topics = append(e.Topics, p.topic)
+	if e.partitionChangeCount() <= maxRecycledPartitions {
+		for change := range e.partitionChanges {
+			if !slices.Contains(e.Topics, change.topic) {
+				e.Topics = append(e.Topics, change.topic)
 			}
 		}
 		return
 	}
 
 	seen := map[string]bool{}
-	for _, p := range e.partitions {
-		if !seen[p.topic] {
-			seen[p.topic] = true
-			e.Topics = append(e.Topics, p.topic)
+	for change := range e.partitionChanges {
+		if !seen[change.topic] {
+			seen[change.topic] = true
+			e.Topics = append(e.Topics, change.topic)
 		}
 	}
+}
+
+// A partitionSet needs only one bit for each partition, because an event can have a million.
+type partitionSet map[partitionBlock]uint64
+
+// A partitionBlock stands for 64 consecutive partitions of a topic.
+type partitionBlock struct {
+	topic string
+	index uint32
+}
+
+// add inserts the partition of a change, and reports whether the set lacked it.
+func (s partitionSet) add(change partitionChange) bool {
+	const blockSize = 64
+	id := uint32(change.partition)
+	block := partitionBlock{topic: change.topic, index: id / blockSize}
+	bit := uint64(1) << (id % blockSize)
+
+	bits := s[block]
+	s[block] = bits | bit
+	return bits&bit == 0
+}
+
+// hasRepeats reports whether a partition has several changes.
+func hasRepeats(changes iter.Seq[partitionChange]) bool {
+	seen := partitionSet{}
+	for change := range changes {
+		if !seen.add(change) {
+			return true
+		}
+	}
+	return false
 }
 
 // moveRepeatsToEnd reorders changes so that they begin with the first change of each partition, in
@@ -103,20 +141,9 @@ func moveRepeatsToEnd(changes []partitionChange) (count int) {
 		return 1 // the most common case needs no set
 	}
 
-	// An event can have a million partitions, so the set needs only one bit for each.
-	const blockSize = 64
-	type block struct {
-		topic string
-		index uint32
-	}
-	seen := map[block]uint64{}
-
+	seen := partitionSet{}
 	for i, change := range changes {
-		id := uint32(change.partition)
-		key := block{topic: change.topic, index: id / blockSize}
-		bit := uint64(1) << (id % blockSize)
-		if bits := seen[key]; bits&bit == 0 {
-			seen[key] = bits | bit
+		if seen.add(change) {
 			changes[count], changes[i] = changes[i], changes[count]
 			count++
 		}
@@ -127,27 +154,37 @@ func moveRepeatsToEnd(changes []partitionChange) (count int) {
 // appendDescription appends a sentence such as "the leader of partition a-0 changed from
 // broker 1 to broker 2". It avoids fmt because a log can have millions of such events.
 func (e *Event) appendDescription(dst []byte) []byte {
-	hasRepeats := e.Count < len(e.partitions)
+	total := e.partitionChangeCount()
 	unit := "partition"
-	if hasRepeats {
+	if e.Count < total {
 		unit = "change"
 	}
 
+	examples := make([]partitionChange, 0, maxExamples)
+	for change := range e.partitionChanges {
+		examples = append(examples, change)
+		if len(examples) == maxExamples {
+			break
+		}
+	}
+
 	// The detail, such as "to broker 2", is stated once if all partitions share it.
-	detail := e.partitions[0].detail
-	hasOtherDetail := func(p partitionChange) bool { return p.detail != detail }
-	if slices.ContainsFunc(e.partitions, hasOtherDetail) {
-		detail = summarizeDetails(e.partitions, unit)
+	detail := examples[0].detail
+	for change := range e.partitionChanges {
+		if change.detail != detail {
+			detail = summarizeDetails(e.partitionChanges, unit)
+			break
+		}
 	}
 
 	// The subject holds the fixed words around the partitions and the detail.
 	dst = append(dst, e.subject.prefix...)
-	dst = appendPartitions(dst, e.partitions, e.Count, len(e.Topics))
+	dst = appendPartitions(dst, examples, e.Count, len(e.Topics))
 	dst = append(dst, e.subject.infix...)
 	dst = append(dst, detail...)
 	dst = append(dst, e.subject.suffix...)
-	if hasRepeats {
-		dst = append(dst, "; "+text.Count(len(e.partitions), unit)+" in total"...)
+	if e.Count < total {
+		dst = append(dst, "; "+text.Count(total, unit)+" in total"...)
 	}
 	return dst
 }
@@ -190,10 +227,10 @@ func (p *partitionChange) appendName(dst []byte) []byte {
 
 // summarizeDetails lists the first distinct details, each with its frequency in the given unit:
 // "to broker 2 (3 partitions), to broker 3 (1 partition)".
-func summarizeDetails(changes []partitionChange, unit string) string {
+func summarizeDetails(changes iter.Seq[partitionChange], unit string) string {
 	count := map[string]int{}
 	var details []string
-	for _, change := range changes {
+	for change := range changes {
 		count[change.detail]++
 		if count[change.detail] == 1 {
 			details = append(details, change.detail)
@@ -211,7 +248,7 @@ func summarizeDetails(changes []partitionChange, unit string) string {
 }
 
 // hasRanges reports whether the JSON form has [Event.Ranges].
-func (e *Event) hasRanges() bool { return len(e.partitions) > 1 }
+func (e *Event) hasRanges() bool { return e.partitionChangeCount() > 1 }
 
 // RangesOfTopics returns the values of [Event.Ranges] in the order of [Event.Topics], separated by spaces.
 // e must have been described before.
@@ -231,9 +268,10 @@ func (e *Event) RangesOfTopics() string {
 	return string(ranges)
 }
 
-// partitionsByTopic yields the changes of each topic, sorted by topic and partition. It reorders
-// e.partitions, so e must have been described before.
+// partitionsByTopic yields the changes of each topic, sorted by topic and partition. It unpacks and
+// reorders the changes, so e must have been described before.
 func (e *Event) partitionsByTopic(yield func(topic string, changes []partitionChange) bool) {
+	e.unpack()
 	slices.SortFunc(e.partitions, comparePartitions)
 	groupByTopic(e.partitions)(yield)
 }

@@ -65,10 +65,10 @@ type Event struct {
 	awaitsSelectedPartition bool
 
 	// For folded events, which combine the same change to several partitions.
-	subject    *subject // the wording of the description
-	partitions []partitionChange
-	packed     *packedChanges // precede partitions; nil once the event is released
-	line       []byte         // the description, in place of Text; valid until the next event
+	subject    *subject          // the wording of the description
+	partitions []partitionChange // the changes after those in packed; see [Event.partitionChanges]
+	packed     *packedChanges    // nil for most events
+	line       []byte            // the description, in place of Text; valid until the next event
 
 	foldWindow int64 // how long after LastTime a record can join, in milliseconds
 }
@@ -84,7 +84,39 @@ func (e *Event) changeCount() int {
 	if e.Kind == TopicCreated {
 		return len(e.Topics)
 	}
-	return max(len(e.partitions), 1)
+	return max(e.partitionChangeCount(), 1)
+}
+
+// partitionChangeCount returns the number of changes in a folded event, and 0 for any other event.
+func (e *Event) partitionChangeCount() int {
+	if e.packed == nil {
+		return len(e.partitions)
+	}
+	return e.packed.count + len(e.partitions)
+}
+
+// partitionChanges yields the changes of a folded event, whether they are packed or not.
+func (e *Event) partitionChanges(yield func(partitionChange) bool) {
+	if e.packed != nil {
+		for change := range e.packed.all {
+			if !yield(change) {
+				return
+			}
+		}
+	}
+	for _, change := range e.partitions {
+		if !yield(change) {
+			return
+		}
+	}
+}
+
+// unpack moves all changes to e.partitions, where they can be reordered. e must have been released.
+func (e *Event) unpack() {
+	if e.packed != nil {
+		e.partitions = slices.AppendSeq(make([]partitionChange, 0, e.partitionChangeCount()), e.partitionChanges)
+		e.packed = nil
+	}
 }
 
 // accepts reports whether a record with the given timestamp and epoch can still join e.

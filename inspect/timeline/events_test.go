@@ -48,4 +48,4 @@ func (e *Event) fillExportedFields() {
 }
 
 // PartitionChanges is like Count, but counts each change of a partition that changed repeatedly.
-func (e *Event) PartitionChanges() int { return max(e.Count, len(e.partitions)) }
+func (e *Event) PartitionChanges() int { return max(e.Count, e.partitionChangeCount()) }

@@ -14,19 +14,61 @@ const (
 	minPacked = 1024
 )
 
-// packedChanges are the earliest changes of a waiting event. Each takes about 5 bytes instead of 40.
+// packedChanges are the earliest changes of an event. Each takes about 5 bytes instead of 40.
 type packedChanges struct {
 	data  []byte // three varints for each change: the numbers of the topic and the detail, and the partition
 	count int
+	words *wordList
+}
+
+// add appends a change.
+func (c *packedChanges) add(change partitionChange) {
+	c.data = binary.AppendUvarint(c.data, c.words.numberOf(change.topic))
+	c.data = binary.AppendUvarint(c.data, c.words.numberOf(change.detail))
+	c.data = binary.AppendUvarint(c.data, uint64(uint32(change.partition)))
+	c.count++
+}
+
+// all yields the changes in the order in which they were added.
+func (c *packedChanges) all(yield func(partitionChange) bool) {
+	data := c.data
+	next := func() uint64 {
+		value, size := binary.Uvarint(data)
+		data = data[size:]
+		return value
+	}
+	for range c.count {
+		var change partitionChange
+		change.topic = c.words.list[next()]
+		change.detail = c.words.list[next()]
+		change.partition = int32(next()) //nolint:gosec // add has converted it from an int32
+		if !yield(change) {
+			return
+		}
+	}
+}
+
+// A wordList stores each topic and detail once for all events that wait together.
+type wordList struct {
+	list    []string
+	numbers map[string]uint64 // the indexes in list
+}
+
+// numberOf returns the index of word, which it adds if necessary.
+func (w *wordList) numberOf(word string) uint64 {
+	number, exists := w.numbers[word]
+	if !exists {
+		number = uint64(len(w.list))
+		w.numbers[word] = number
+		w.list = append(w.list, word)
+	}
+	return number
 }
 
 // A packer limits the memory of the waiting events. The zero value is ready for use.
 type packer struct {
-	unpacked, packed int // the number of changes in all waiting events
-
-	// The topics and details of the packed changes are stored once.
-	words   []string
-	numbers map[string]uint64 // the indexes in words
+	unpacked, packed int       // the number of changes in all waiting events
+	words            *wordList // nil while no waiting event is packed
 }
 
 // noteChange counts the change that was just added to e, and packs the changes of e if too many are waiting.
@@ -39,19 +81,17 @@ func (p *packer) noteChange(e *Event) {
 
 // pack moves the changes in e.partitions to e.packed.
 func (p *packer) pack(e *Event) {
+	if p.words == nil {
+		p.words = &wordList{numbers: map[string]uint64{}}
+	}
 	if e.packed == nil {
-		e.packed = new(packedChanges)
+		e.packed = &packedChanges{words: p.words}
 	}
-	data := e.packed.data
 	for _, change := range e.partitions {
-		data = binary.AppendUvarint(data, p.numberOf(change.topic))
-		data = binary.AppendUvarint(data, p.numberOf(change.detail))
-		data = binary.AppendUvarint(data, uint64(uint32(change.partition)))
+		e.packed.add(change)
 	}
-	e.packed.data = data
 
 	count := len(e.partitions)
-	e.packed.count += count
 	p.packed += count
 	p.unpacked -= count
 
@@ -61,52 +101,15 @@ func (p *packer) pack(e *Event) {
 	}
 }
 
-func (p *packer) numberOf(word string) uint64 {
-	number, exists := p.numbers[word]
-	if !exists {
-		if p.numbers == nil {
-			p.numbers = map[string]uint64{}
-		}
-		number = uint64(len(p.words))
-		p.numbers[word] = number
-		p.words = append(p.words, word)
-	}
-	return number
-}
-
-// changesOf returns all changes of a waiting event, in their original order.
-func (p *packer) changesOf(e *Event) []partitionChange {
-	if e.packed == nil {
-		return e.partitions
-	}
-
-	data := e.packed.data
-	next := func() uint64 {
-		value, size := binary.Uvarint(data)
-		data = data[size:]
-		return value
-	}
-	changes := make([]partitionChange, e.packed.count, e.packed.count+len(e.partitions))
-	for i := range changes {
-		changes[i].topic = p.words[next()]
-		changes[i].detail = p.words[next()]
-		changes[i].partition = int32(next()) //nolint:gosec // pack has converted it from an int32
-	}
-	return append(changes, e.partitions...)
-}
-
-// release restores e.partitions of an event that has stopped waiting.
+// release stops counting the changes of an event that no longer waits. They stay packed, because
+// a description needs no list of them.
 func (p *packer) release(e *Event) {
 	p.unpacked -= len(e.partitions)
 	if e.packed == nil {
 		return
 	}
-	e.partitions = p.changesOf(e)
 	p.packed -= e.packed.count
-	e.packed = nil
-
 	if p.packed == 0 {
 		p.words = nil
-		p.numbers = nil
 	}
 }

@@ -2,7 +2,6 @@ package timeline
 
 import (
 	"errors"
-	"slices"
 	"strings"
 	"time"
 
@@ -96,10 +95,15 @@ func (o *observer) joinTopicSetup(r *metadata.ConfigRecord) bool {
 // closeEventsOf keeps further records from joining the folded events that include a topic. Those
 // events belong to a deleted topic, and must not absorb the changes of a new topic with its name.
 func (o *observer) closeEventsOf(name string) {
-	isOfTopic := func(change partitionChange) bool { return change.topic == name }
 	for _, e := range o.waiting {
-		if e.isOpen && slices.ContainsFunc(o.packer.changesOf(e), isOfTopic) {
-			e.isOpen = false
+		if !e.isOpen {
+			continue
+		}
+		for change := range e.partitionChanges {
+			if change.topic == name {
+				e.isOpen = false
+				break
+			}
 		}
 	}
 }
