@@ -4,8 +4,10 @@ package page
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/json"
 	"fmt"
+	"io"
 
 	"github.com/kraftctl/kraftctl/inspect/outage"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
@@ -34,29 +36,25 @@ type pageData struct {
 
 // A pageOutage is a bar of the chart, and a row in the table of outages.
 type pageOutage struct {
-	Cells []string     `json:"cells"`
-	Event []any        `json:"event"` // the outage in the form of an event, for the filters
-	Cause outage.Cause `json:"cause,omitempty"`
+	Cells []string        `json:"cells"`
+	Event json.RawMessage `json:"event"` // the outage in the form of an event, for the filters
+	Cause outage.Cause    `json:"cause,omitempty"`
 }
 
 // writeData writes the constants EVENTS and DATA. They are safe inside a script element because
 // encoding/json escapes '<', '>' and '&'.
 func writeData(out *bufio.Writer, t *timeline.Timeline, rows []*tableRow, topics *topicTable) error {
 	// out retains the first write error, so the last write reports those of the Fprint calls.
-	encoder := json.NewEncoder(out)
 	fmt.Fprint(out, "const EVENTS = [\n")
-	for _, row := range rows {
-		if err := encoder.Encode(row.cells(topics, t.Copies)); err != nil {
-			return err
-		}
-		fmt.Fprint(out, ",")
+	if err := writeRows(out, rows, topics, t.Copies); err != nil {
+		return err
 	}
 
 	report := t.Outages()
 	outageRows := sliceutil.Map(report.Outages(outage.MaxListed), func(o *outage.Outage) pageOutage {
 		cells := timeline.OutageCells(o)
-		row := outageRow(o, cells[len(cells)-1])
-		return pageOutage{Cells: sliceutil.Map(cells, text.Escape), Event: row.cells(topics, nil), Cause: o.Cause()}
+		event := outageRow(o, cells[len(cells)-1]).appendJSON(nil, topics, nil)
+		return pageOutage{Cells: sliceutil.Map(cells, text.Escape), Event: event, Cause: o.Cause()}
 	})
 
 	chart := t.Chart()
@@ -82,7 +80,21 @@ func writeData(out *bufio.Writer, t *timeline.Timeline, rows []*tableRow, topics
 	}
 
 	fmt.Fprint(out, "];\nconst DATA = ")
-	return encoder.Encode(data)
+	return json.NewEncoder(out).Encode(data)
+}
+
+// writeRows writes the elements of EVENTS.
+func writeRows(out io.Writer, rows []*tableRow, topics *topicTable, allCopies []string) error {
+	var line []byte // reused for each row
+	var escaped bytes.Buffer
+	for _, row := range rows {
+		line = append(row.appendJSON(line[:0], topics, allCopies), "\n,"...)
+		json.HTMLEscape(&escaped, line)
+		if _, err := escaped.WriteTo(out); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // collectNodes returns the sorted IDs of the registered brokers, and of the nodes that rows mention.

@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kraftctl/kraftctl/inspect/outage"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -108,9 +110,11 @@ func (r *tableRow) id() string {
 	return id
 }
 
-// cells returns the row as an array, which takes a third of the space of a JSON object. The order
+// appendJSON appends the row as an array, which takes a third of the space of a JSON object. The order
 // of the elements must match the index constants in data.js. The row's set is added to topics.
-func (r *tableRow) cells(topics *topicTable, allCopies []string) []any {
+//
+// It does not escape HTML. With a []any for encoding/json, a large page takes about a quarter longer.
+func (r *tableRow) appendJSON(dst []byte, topics *topicTable, allCopies []string) []byte {
 	copies := sliceutil.Map(r.copies, func(name string) int { return slices.Index(allCopies, name) })
 
 	description := r.text
@@ -118,21 +122,36 @@ func (r *tableRow) cells(topics *topicTable, allCopies []string) []any {
 		description = fmt.Sprintf("%s grouped; the first is: %s", text.Count(1+r.absorbed, "event"), r.text)
 	}
 
-	return []any{
-		r.offset,
-		r.lastOffset,
-		r.time,
-		r.lastTime,
-		r.epoch,
-		r.controller,
-		slices.Index(timeline.Kinds(), r.kind),
-		text.Escape(description),
-		append([]int32{}, r.nodes...),
-		topics.addSet(r.topics, r.partitionRanges()),
-		copies,
-		r.history,
-		r.level,
+	dst = appendNumber(append(dst, '['), r.offset)
+	dst = appendNumber(append(dst, ','), r.lastOffset)
+	dst = appendNumber(append(dst, ','), r.time)
+	dst = appendNumber(append(dst, ','), r.lastTime)
+	dst = appendNumber(append(dst, ','), r.epoch)
+	dst = appendNumber(append(dst, ','), r.controller)
+	dst = appendNumber(append(dst, ','), slices.Index(timeline.Kinds(), r.kind))
+	dst = encode.AppendString(append(dst, ','), text.Escape(description))
+	dst = appendNumbers(append(dst, ','), r.nodes)
+	dst = appendNumber(append(dst, ','), topics.addSet(r.topics, r.partitionRanges()))
+	dst = appendNumbers(append(dst, ','), copies)
+	dst = appendNumber(append(dst, ','), r.history)
+	dst = encode.AppendString(append(dst, ','), string(r.level))
+	return append(dst, ']')
+}
+
+func appendNumber[N int | int32 | int64](dst []byte, number N) []byte {
+	return strconv.AppendInt(dst, int64(number), 10)
+}
+
+// appendNumbers appends a JSON array.
+func appendNumbers[N int | int32](dst []byte, numbers []N) []byte {
+	dst = append(dst, '[')
+	for i, number := range numbers {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = appendNumber(dst, number)
 	}
+	return append(dst, ']')
 }
 
 // partitionRanges returns the partition IDs of each topic of r, such as "0-11,14", for the

@@ -1,7 +1,7 @@
 // This script gives names to the constants EVENTS and DATA, which data.go writes. Times are in
 // milliseconds since the Unix epoch, or 0 if unknown.
 
-// An event is an array, and so is an outage. These are the indexes into the result of tableRow.cells.
+// An event is an array, and so is an outage. These are the indexes into the result of tableRow.appendJSON.
 const OFFSET = 0;
 const LAST_OFFSET = 1;
 const TIME = 2;
