@@ -316,18 +316,29 @@ func checkReplicaRetention(
 
 // checkUnexaminedBrokers finds the topics with a limited retention or compaction on any of the brokers.
 func (p *retentionPlanner) checkUnexaminedBrokers(brokerIDs []int32) {
-	for _, id := range brokerIDs {
-		defaults := p.retentionDefaults(id)
-		isOnBroker := func(placement *image.Partition) bool { return slices.Contains(placement.Replicas, id) }
+	if len(brokerIDs) == 0 {
+		return
+	}
+	defaults := make([]facts.RetentionPolicy, len(brokerIDs))
+	for i, id := range brokerIDs {
+		defaults[i] = p.retentionDefaults(id)
+	}
 
-		var previous *image.Topic // the partitions of a topic are consecutive
-		for topic := range p.state.Topics.WithPlacement(isOnBroker) {
-			if topic == previous {
+	// All brokers of a large cluster can be unexamined, so one pass over the partitions serves them all.
+	hasReplica := map[int32]bool{} // of the current topic
+	for _, name := range p.state.Topics.Names() {
+		clear(hasReplica)
+		for partition := range p.state.Topics.ByName(name).Partitions() {
+			for _, id := range partition.Replicas {
+				hasReplica[id] = true
+			}
+		}
+
+		for i, id := range brokerIDs {
+			if !hasReplica[id] {
 				continue
 			}
-			previous = topic
-
-			examined := p.examineTopic(topic.Name, &defaults)
+			examined := p.examineTopic(name, &defaults[i])
 			examined.isCompacted = examined.isCompacted || examined.policy.Compacts
 			if examined.policy.IsLimited() {
 				examined.suspend(ReplicaUnknown)
