@@ -116,10 +116,11 @@ func (l *listPool) directories(p *partition) []metadata.UUID {
 
 // isReassigning reports whether a reassignment is adding or removing a replica of p.
 func (l *listPool) isReassigning(p *partition) bool {
-	if p.rare == emptyList {
-		return false
-	}
-	rare := l.rare.list(p.rare)
+	return p.rare != emptyList && hasReassignment(l.rare.list(p.rare))
+}
+
+// hasReassignment reports whether an entry of [listPool.rare] adds or removes a replica.
+func hasReassignment(rare []uint32) bool {
 	return rare[removing] != emptyList || rare[adding] != emptyList
 }
 

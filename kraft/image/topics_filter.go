@@ -43,7 +43,15 @@ func (t *Topics) Offline() iter.Seq2[*Topic, Partition] {
 
 // Reassigning is like [Topics.All], but yields only the partitions that are being reassigned.
 func (t *Topics) Reassigning() iter.Seq2[*Topic, Partition] {
-	return t.filter(t.lists.isReassigning)
+	return func(yield func(*Topic, Partition) bool) {
+		if t.Len() == 0 {
+			return // the zero value has no lists
+		}
+		// Reassignments are rare, and the shared lists are far fewer than the partitions.
+		if slices.ContainsFunc(t.lists.rare.lists, hasReassignment) {
+			t.filter(t.lists.isReassigning)(yield)
+		}
+	}
 }
 
 // WithReplicaOn is like [Topics.All], but yields only the partitions that have a replica on a

@@ -293,8 +293,11 @@ func lostBrokerOption(id int32, brokers *brokerHealth) finding.Fix {
 func unseenDiskWarning(p *check.Pass, id int32, brokers *brokerHealth) finding.Fix {
 	isGiven := slices.ContainsFunc(p.AllNodes, func(n *check.Node) bool { return n.NodeID == id })
 	isAwaited := slices.ContainsFunc(brokers.affected.onBroker(id), func(affected impact.Affected) bool {
+		if affected.Effect != impact.Offline {
+			return false
+		}
 		partition := affected.State()
-		return affected.Effect == impact.Offline && len(partition.Replicas) > 1 && partition.IsCandidate(id)
+		return len(partition.Replicas) > 1 && partition.IsCandidate(id)
 	})
 	if isGiven || !isAwaited {
 		return finding.Fix{}
