@@ -47,15 +47,22 @@ type nodeOutlook struct {
 	doubtful int
 }
 
-// degradedPartition is a partition with a replica that is unavailable or out of sync.
-type degradedPartition struct {
-	topic *image.Topic
-	id    int32
+// degradedTopic is what the degraded partitions of a topic share.
+type degradedTopic struct {
+	*image.Topic
 	// configs are the topic's configs. Storing them saves a lookup among all topics each
-	// time the partition is evaluated.
+	// time a partition is evaluated.
 	configs map[string]string
+}
 
-	minISR            int
+// degradedPartition is a partition with a replica that is unavailable or out of sync. A large outage
+// has a million of them, so the small fields are adjacent, which avoids padding.
+type degradedPartition struct {
+	topic    *degradedTopic
+	replicas []replicaOutlook
+	minISR   int
+
+	id                int32
 	isMinISRAssumed   bool
 	isShortOfReplicas bool
 
@@ -63,8 +70,6 @@ type degradedPartition struct {
 	effect Effect
 	// isAlreadyAffected is true if [outlook.alreadyAffected] includes the partition.
 	isAlreadyAffected bool
-
-	replicas []replicaOutlook
 }
 
 // replicaOutlook is the state of a replica after the restarts so far.
@@ -111,15 +116,20 @@ func (c *Cluster) newOutlook() *outlook {
 	}
 
 	var replicas []replicaOutlook // reused for each partition
+	var shared *degradedTopic     // the partitions of a topic are consecutive
 	for topic, p := range c.State.Topics.All() {
 		replicas = o.appendReplicas(replicas[:0], &p)
 		isShort := o.evaluator.configs.IsShortOfReplicas(topic.Name, &p)
 		isHealthy := !isShort && len(p.ISR) == len(replicas) && countInSync(replicas, nil) == len(replicas)
 		if isHealthy {
 			o.addHealthy(topic, &p, replicas)
-		} else {
-			o.addDegraded(topic, &p, slices.Clone(replicas))
+			continue
 		}
+
+		if shared == nil || shared.Topic != topic {
+			shared = &degradedTopic{Topic: topic, configs: o.evaluator.configs.Overrides(topic.Name)}
+		}
+		o.addDegraded(shared, &p, slices.Clone(replicas))
 	}
 	return o
 }
@@ -156,12 +166,11 @@ func (o *outlook) addHealthy(topic *image.Topic, p *image.Partition, replicas []
 }
 
 // addDegraded registers a degraded partition with the nodes of its replicas, and evaluates it.
-func (o *outlook) addDegraded(topic *image.Topic, p *image.Partition, replicas []replicaOutlook) {
+func (o *outlook) addDegraded(topic *degradedTopic, p *image.Partition, replicas []replicaOutlook) {
 	minISR, isAssumed := o.evaluator.configs.MinISR(topic.Name, p)
 	degraded := &degradedPartition{
 		topic:             topic,
 		id:                p.ID,
-		configs:           o.evaluator.configs.Overrides(topic.Name),
 		minISR:            minISR,
 		isMinISRAssumed:   isAssumed,
 		isShortOfReplicas: o.evaluator.configs.IsShortOfReplicas(topic.Name, p),
@@ -249,7 +258,7 @@ func (o *outlook) effectWhileDown(degraded *degradedPartition, down *nodeOutlook
 		o.evaluator.Down = down.healthy.Down
 	}
 	p := degraded.partition()
-	o.evaluator.configs.Select(degraded.topic.Name, degraded.configs)
+	o.evaluator.configs.Select(degraded.topic.Name, degraded.topic.configs)
 	return o.evaluator.predict(degraded.topic.Name, &p).Effect
 }
 
@@ -297,7 +306,7 @@ func (o *outlook) reportIfStopped(id int32) *Report {
 			s.Already--
 		}
 		p := degraded.partition()
-		s.configs.Select(degraded.topic.Name, degraded.configs)
+		s.configs.Select(degraded.topic.Name, degraded.topic.configs)
 		s.add(degraded.topic.Name, &p, degraded.effect)
 	}
 	return s.report()
