@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -75,16 +76,19 @@ func (e *Event) summarizePartitions() {
 		e.unpack()
 		e.Count = moveRepeatsToEnd(e.partitions)
 	}
-	e.listTopics()
+	e.listTopics(math.MaxInt)
 }
 
-// listTopics sets Topics of a folded event.
-func (e *Event) listTopics() {
+// listTopics sets Topics to the first topics of a folded event, up to limit.
+func (e *Event) listTopics(limit int) {
 	e.Topics = e.Topics[:0]
 
-	// Most events have few partitions, for which a search is faster than a map.
-	if e.partitionChangeCount() <= maxRecycledPartitions {
+	// Most events have few topics, for which a search is faster than a map.
+	if min(e.partitionChangeCount(), limit) <= maxRecycledPartitions {
 		for change := range e.partitionChanges {
+			if len(e.Topics) == limit {
+				return
+			}
 			if !slices.Contains(e.Topics, change.topic) {
 				e.Topics = append(e.Topics, change.topic)
 			}
@@ -94,6 +98,9 @@ func (e *Event) listTopics() {
 
 	seen := map[string]bool{}
 	for change := range e.partitionChanges {
+		if len(e.Topics) == limit {
+			return
+		}
 		if !seen[change.topic] {
 			seen[change.topic] = true
 			e.Topics = append(e.Topics, change.topic)

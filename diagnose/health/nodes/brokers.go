@@ -89,10 +89,12 @@ func (h *brokerHealth) whyUnavailable() string {
 
 // isDown reports whether a broker is unregistered or fenced, or is about to be fenced.
 func (h *brokerHealth) isDown(id int32) bool {
-	broker := h.metadata.Brokers[id]
+	if broker := h.metadata.Brokers[id]; broker == nil || broker.Fenced {
+		return true
+	}
 	node := h.states.Node(id)
 	hasLeft := node.State == nodestate.Down || node.State == nodestate.CutOff
-	return broker == nil || broker.Fenced || hasLeft || node.IsLocallyDown
+	return hasLeft || node.IsLocallyDown
 }
 
 func checkBrokers(p *check.Pass) {
