@@ -7,10 +7,10 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"io"
 
 	"github.com/kraftctl/kraftctl/inspect/outage"
 	"github.com/kraftctl/kraftctl/inspect/timeline"
+	"github.com/kraftctl/kraftctl/internal/encode"
 	"github.com/kraftctl/kraftctl/internal/sliceutil"
 	"github.com/kraftctl/kraftctl/internal/text"
 )
@@ -26,7 +26,6 @@ type pageData struct {
 	Terms           []timeline.Term   `json:"terms"`
 	Health          []timeline.Health `json:"health"`
 	Fenced          []*timeline.Fence `json:"fenced"`
-	Outages         []pageOutage      `json:"outages"`
 
 	// These are the contents of the [topicTable]. AffectedTopics is the number of topics in the summary.
 	Topics         []string `json:"topics"`
@@ -34,27 +33,15 @@ type pageData struct {
 	TopicSets      []string `json:"topicSets"`
 }
 
-// A pageOutage is a bar of the chart, and a row in the table of outages.
-type pageOutage struct {
-	Cells []string        `json:"cells"`
-	Event json.RawMessage `json:"event"` // the outage in the form of an event, for the filters
-	Cause outage.Cause    `json:"cause,omitempty"`
-}
-
-// writeData writes the constants EVENTS and DATA. They are safe inside a script element because
+// writeData writes the constants EVENTS, OUTAGES and DATA. They are safe inside a script element because
 // encoding/json escapes '<', '>' and '&'.
 func writeData(out *bufio.Writer, t *timeline.Timeline, rows []*tableRow, topics *topicTable) error {
-	// out retains the first write error, so the last write reports those of the Fprint calls.
-	fmt.Fprint(out, "const EVENTS = [\n")
-	if err := writeRows(out, rows, topics, t.Copies); err != nil {
-		return err
-	}
-
 	report := t.Outages()
-	outageRows := sliceutil.Map(report.Outages(outage.MaxListed), func(o *outage.Outage) pageOutage {
-		cells := timeline.OutageCells(o)
-		event := outageRow(o, cells[len(cells)-1]).appendJSON(nil, topics, nil)
-		return pageOutage{Cells: sliceutil.Map(cells, text.Escape), Event: event, Cause: o.Cause()}
+	writeArray(out, "EVENTS", rows, func(dst []byte, row *tableRow) []byte {
+		return row.appendJSON(dst, topics, t.Copies)
+	})
+	writeArray(out, "OUTAGES", report.Outages(outage.MaxListed), func(dst []byte, o *outage.Outage) []byte {
+		return appendOutage(dst, o, topics)
 	})
 
 	chart := t.Chart()
@@ -73,28 +60,41 @@ func writeData(out *bufio.Writer, t *timeline.Timeline, rows []*tableRow, topics
 		Terms:           append([]timeline.Term{}, chart.Terms...),
 		Health:          append([]timeline.Health{}, chart.Health...),
 		Fenced:          append([]*timeline.Fence{}, chart.Fences...),
-		Outages:         append([]pageOutage{}, outageRows...),
 		Topics:          append([]string{}, topics.names...),
 		AffectedTopics:  len(report.Topics),
 		TopicSets:       append([]string{}, topics.sets...),
 	}
 
-	fmt.Fprint(out, "];\nconst DATA = ")
+	// out retains the first write error, so this last write reports them all.
+	fmt.Fprint(out, "const DATA = ")
 	return json.NewEncoder(out).Encode(data)
 }
 
-// writeRows writes the elements of EVENTS.
-func writeRows(out io.Writer, rows []*tableRow, topics *topicTable, allCopies []string) error {
-	var line []byte // reused for each row
+// writeArray writes a constant with one element for each item. It escapes the HTML in what appendJSON returns.
+func writeArray[T any](out *bufio.Writer, name string, items []T, appendJSON func([]byte, T) []byte) {
+	fmt.Fprintf(out, "const %s = [\n", name)
+	var line []byte // reused for each item
 	var escaped bytes.Buffer
-	for _, row := range rows {
-		line = append(row.appendJSON(line[:0], topics, allCopies), "\n,"...)
+	for _, item := range items {
+		line = append(appendJSON(line[:0], item), "\n,"...)
 		json.HTMLEscape(&escaped, line)
-		if _, err := escaped.WriteTo(out); err != nil {
-			return err
-		}
+		_, _ = escaped.WriteTo(out) // out retains the error
 	}
-	return nil
+	fmt.Fprint(out, "];\n")
+}
+
+// appendOutage appends a bar of the chart, which is also a row in the table of outages. It has the form of
+// an event, for the filters, and the table's columns that precede the description.
+func appendOutage(dst []byte, o *outage.Outage, topics *topicTable) []byte {
+	cells := timeline.OutageCells(o)
+	description := cells[len(cells)-1]
+	dst = outageRow(o, description).appendJSON(append(dst, `{"event":`...), topics, nil)
+	dst = encode.AppendString(append(dst, `,"cause":`...), string(o.Cause()))
+	dst = append(dst, `,"cells":[`...)
+	for _, cell := range cells[:len(cells)-1] {
+		dst = append(encode.AppendString(dst, cell), ',')
+	}
+	return append(dst[:len(dst)-1], "]}"...)
 }
 
 // collectNodes returns the sorted IDs of the registered brokers, and of the nodes that rows mention.

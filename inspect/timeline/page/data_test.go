@@ -1,6 +1,7 @@
 package page
 
 import (
+	"bufio"
 	"strings"
 	"testing"
 
@@ -14,11 +15,16 @@ func TestRowCannotEndTheScript(t *testing.T) {
 		nodes: []int32{7, 8}, copies: []string{"second"}, history: 9,
 	}
 	var out strings.Builder
-	if err := writeRows(&out, []*tableRow{row}, newTopicTable(nil), []string{"first", "second"}); err != nil {
+	buffered := bufio.NewWriter(&out)
+	writeArray(buffered, "EVENTS", []*tableRow{row}, func(dst []byte, row *tableRow) []byte {
+		return row.appendJSON(dst, newTopicTable(nil), []string{"first", "second"})
+	})
+	if err := buffered.Flush(); err != nil {
 		t.Fatal(err)
 	}
 
-	want := `[1,2,3,4,5,-1,6,"\"a\" \u0026 \u003c/script\u003e",[7,8],0,[1],9,"bad"]` + "\n,"
+	want := "const EVENTS = [\n" +
+		`[1,2,3,4,5,-1,6,"\"a\" \u0026 \u003c/script\u003e",[7,8],0,[1],9,"bad"]` + "\n,];\n"
 	if got := out.String(); got != want {
 		t.Errorf("the row is written as %s, want %s", got, want)
 	}

@@ -1,4 +1,4 @@
-// This script gives names to the constants EVENTS and DATA, which data.go writes. Times are in
+// This script gives names to the constants EVENTS, OUTAGES and DATA, which data.go writes. Times are in
 // milliseconds since the Unix epoch, or 0 if unknown.
 
 // An event is an array, and so is an outage. These are the indexes into the result of tableRow.appendJSON.

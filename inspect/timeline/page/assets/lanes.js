@@ -97,7 +97,7 @@ function topicLanes(view, period, outages, events, limit) {
 function listLanes(view, events) {
   const period = periodOf(view);
   const limits = view.lanes === "all" ? EXTENDED_LANE_LIMITS : LANE_LIMITS;
-  const outages = DATA.outages.filter(({ event }) => event[TIME] > 0 && overlaps(spanOf(event), period));
+  const outages = OUTAGES.filter(({ event }) => event[TIME] > 0 && overlaps(spanOf(event), period));
   const timed = events.filter((event) => event[TIME] >= period.from);
   return {
     quorum: quorumLanes(outages, timed),

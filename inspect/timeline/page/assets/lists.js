@@ -81,7 +81,7 @@ function createIncidentRow(view, incident) {
 
 function createOutageRow(view, { event, cells: [start, ...rest] }) {
   const link = create("a", { href: linkToPeriod(view, spanOf(event)) }, start);
-  return create("tr", {}, ...[link, ...rest].map((content) => create("td", {}, content)));
+  return create("tr", {}, ...[link, ...rest, event[TEXT]].map((content) => create("td", {}, content)));
 }
 
 // createEventRow returns a row that opens in place. It calls onToggle when the reader opens or closes it.

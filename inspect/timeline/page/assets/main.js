@@ -34,10 +34,10 @@ function render() {
     incidentList.show(incidents);
     $("incident-count").textContent = formatShare(incidents, INCIDENTS);
   }
-  if (DATA.outages.length > 0) {
-    const outages = DATA.outages.filter(({ event }) => matches(event));
+  if (OUTAGES.length > 0) {
+    const outages = OUTAGES.filter(({ event }) => matches(event));
     outageList.show(outages);
-    $("outage-count").textContent = outages.length < DATA.outages.length ? `(${outages.length} selected)` : "";
+    $("outage-count").textContent = outages.length < OUTAGES.length ? `(${outages.length} selected)` : "";
   }
 
   const selected = findEvent(view.event);
@@ -154,7 +154,7 @@ function startDrag(down) {
 
 function createKindCheckboxes() {
   const byKind = Map.groupBy(EVENTS, kindOf);
-  const outageKinds = new Set(DATA.outages.map(({ event }) => kindOf(event)));
+  const outageKinds = new Set(OUTAGES.map(({ event }) => kindOf(event)));
   for (const kind of DATA.kinds.filter((kind) => byKind.has(kind) || outageKinds.has(kind))) {
     const count = byKind.has(kind) ? formatNumber(byKind.get(kind).length) : "outages only";
     $("kinds").append(create("label", {}, create("input", { type: "checkbox", value: kind }), ` ${kind} (${count})`));

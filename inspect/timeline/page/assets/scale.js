@@ -5,7 +5,7 @@ const TERMS = DATA.terms.filter((term) => term.from > 0);
 const TIMED_EVENTS = EVENTS.filter((event) => event[TIME] > 0);
 
 // These outages are never idle periods, although the log may have no events during them.
-const CLIENT_OUTAGES = DATA.outages.map(({ event }) => event).filter((event) => {
+const CLIENT_OUTAGES = OUTAGES.map(({ event }) => event).filter((event) => {
   const hasTopics = DATA.topicSets[event[TOPIC_SET]] !== "";
   return event[TIME] > 0 && (hasTopics || kindOf(event) === "quorum-leaderless");
 });
