@@ -87,7 +87,7 @@ func appendListMember[E any](dst []byte, opening string, list []E, appendElement
 	return append(dst, ']')
 }
 
-// appendRangesMember appends the value of [Event.Ranges], unless it is empty. It sorts e.partitions.
+// appendRangesMember appends the value of [Event.Ranges], unless it is empty. It unpacks and sorts the changes.
 func (e *Event) appendRangesMember(dst []byte) []byte {
 	if !e.hasRanges() {
 		return dst
@@ -102,7 +102,8 @@ func (e *Event) appendRangesMember(dst []byte) []byte {
 	return append(dst, '}')
 }
 
-// appendPartitionsMember appends the value of [Event.Partitions], unless it is empty. e.partitions must be sorted.
+// appendPartitionsMember appends the value of [Event.Partitions], unless it is empty. Call it after
+// [Event.appendRangesMember], because it would miss packed changes.
 func (e *Event) appendPartitionsMember(dst []byte) []byte {
 	const opening = `,"partitions":[`
 	separator := opening

@@ -34,7 +34,7 @@ type pageData struct {
 }
 
 // writeData writes the constants EVENTS, OUTAGES and DATA. They are safe inside a script element because
-// encoding/json escapes '<', '>' and '&'.
+// [writeArray] and encoding/json escape '<', '>' and '&'.
 func writeData(out *bufio.Writer, t *timeline.Timeline, rows []*tableRow, topics *topicTable) error {
 	report := t.Outages()
 	writeArray(out, "EVENTS", rows, func(dst []byte, row *tableRow) []byte {
