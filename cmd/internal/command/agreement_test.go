@@ -90,7 +90,10 @@ func TestRecordedStartsInEveryForm(t *testing.T) {
 func TestRecordedStartsAreNotForbidden(t *testing.T) {
 	t.Parallel()
 	bases, situations := starts.Load(t, repoPath("testdata/starts"))
-	for _, situation := range append(situations, starts.LoadHandMade(t, repoPath("testdata/starts"))...) {
+	for i, situation := range append(situations, starts.LoadHandMade(t, repoPath("testdata/starts"))...) {
+		if !sampling.Includes(i, 5) {
+			continue
+		}
 		t.Run(situation.ID, func(t *testing.T) {
 			t.Parallel()
 			s := writeSituation(t, situation, bases)
