@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -120,4 +121,17 @@ func waitForLeader(t *testing.T, hosts ...*jvmHost) {
 	eventually(t, "a controller is elected leader", func() error {
 		return checkLeaderElected(hosts...)
 	})
+}
+
+// exitCause matches a line that tells why a server ended, and the next one, which can be the exception.
+var exitCause = regexp.MustCompile(`.*(MULTI (HALT|EXIT)|failed to start|(?i:fatal)).*\n.*`)
+
+// exitCauses returns the reasons for which a hosted server ended, or the error text if its log cannot
+// be read. The last lines of that log show only the shutdown that followed.
+func exitCauses(file string) []byte {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return []byte(err.Error())
+	}
+	return bytes.Join(exitCause.FindAll(text, -1), []byte("\n"))
 }

@@ -368,7 +368,8 @@ func (c *randomCluster) mustNotHaveCrashed(t *testing.T) {
 			continue
 		}
 		if !c.toleratesExits {
-			c.fatalf(t, "node %d crashed:\n%s", n.id, lastLines(n.conf+".log", 15))
+			log := n.conf + ".log"
+			c.fatalf(t, "node %d crashed:\n%s\nlast lines:\n%s", n.id, exitCauses(log), lastLines(log, 15))
 		}
 		c.notef("node %d exited", n.id)
 		c.kill(t, n)
