@@ -58,6 +58,9 @@ func runWrapped(report string, commandLine []string) int {
 	cmd := exec.Command(commandLine[0], commandLine[1:]...)
 	cmd.Stdout = os.Stdout
 	cmd.Stderr = os.Stderr
+
+	// The Makefile or the developer may have set these for the compiler.
+	cmd.Env = append(cmd.Environ(), "GOGC=", "GOMEMLIMIT=")
 	if err := cmd.Run(); cmd.ProcessState == nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1

@@ -135,7 +135,6 @@ func checkMemory(t *testing.T, stdout io.Writer, kraftctl string, args []string)
 	child := exec.Command(wrapped[0], wrapped[1:]...)
 	child.Stdout = stdout
 	child.Stderr = &stderr
-	child.Env = append(child.Environ(), "GOGC=") // the Makefile sets it for the compiler
 	err := child.Run()
 	state := child.ProcessState
 	if err != nil && state.ExitCode() != int(cli.ExitFindings) {
