@@ -22,7 +22,7 @@ jobs:
         shell: bash
         run: |
           targets=$(.ci/conformance-all --list | jq -Rnc '[inputs | "conformance-all PARTS=" + .] +
-            ["disasters DISASTERS=1-100", "starts", "protections", "fuzz", "vuln VULN_REQUIRED=true"]')
+            ["disasters DISASTERS=1-100", "starts", "protections", "race", "fuzz", "vuln VULN_REQUIRED=true"]')
           echo "targets=$targets" >>"$GITHUB_OUTPUT"
 
   nightly:
