@@ -35,7 +35,8 @@ func checkNotes(t *testing.T, dir string) {
 	}
 
 	filter := flag.Lookup("test.run").Value.String()
-	ranAllScripts := filter == "" || filter == "TestScripts"
+	skipsScripts := strings.Contains(flag.Lookup("test.skip").Value.String(), "TestScripts")
+	ranAllScripts := (filter == "" || filter == "TestScripts") && !skipsScripts
 	if ranAllScripts {
 		checkJSONCoverage(t, notes)
 	}
